@@ -7,13 +7,15 @@
 #define VXC_LEVEL_NAME_INFO  "info"
 #define VXC_LEVEL_NAME_DEBUG "debug"
 
-const struct vxc_explanation vxc_catalogue[] = {
-#define X(name, text, means, remedy) {VXC_TOPIC_ERROR, #name, VXC_##name, text, "", means, remedy},
+const struct vxc_catalogue_entry vxc_catalogue[] = {
+#define X(name, text, means, remedy)                                                               \
+    {VXC_CATALOGUE_ERROR, #name, VXC_##name, text, "", means, remedy},
 #include "base/error.def"
 #define X(NAME, name, level, over, means, remedy)                                                  \
-    {VXC_TOPIC_EVENT, name, 0, VXC_LEVEL_NAME_##level, over, means, remedy},
+    {VXC_CATALOGUE_EVENT, name, 0, VXC_LEVEL_NAME_##level, over, means, remedy},
 #include "base/event.def"
-#define X(program, status, means, remedy) {VXC_TOPIC_EXIT, program, status, "", "", means, remedy},
+#define X(program, status, means, remedy)                                                          \
+    {VXC_CATALOGUE_EXIT, program, status, "", "", means, remedy},
 #include "base/exit.def"
 };
 

@@ -6,10 +6,10 @@
 
 #include <stddef.h>
 
-enum vxc_topic { VXC_TOPIC_ERROR, VXC_TOPIC_EVENT, VXC_TOPIC_EXIT };
+enum vxc_catalogue_entry_kind { VXC_CATALOGUE_ERROR, VXC_CATALOGUE_EVENT, VXC_CATALOGUE_EXIT };
 
-struct vxc_explanation {
-    enum vxc_topic topic;
+struct vxc_catalogue_entry {
+    enum vxc_catalogue_entry_kind kind;
     const char *name;           /* "EBUSY", "conn_cut"; for an exit status, the program */
     int number;                 /* error code or exit status; 0 for events */
     const char *text;           /* an error's text or an event's level; otherwise "" */
@@ -18,7 +18,7 @@ struct vxc_explanation {
     const char *remedy;         /* "" = nothing to do */
 };
 
-extern const struct vxc_explanation vxc_catalogue[];
+extern const struct vxc_catalogue_entry vxc_catalogue[];
 extern const size_t vxc_catalogue_count;
 
 #endif

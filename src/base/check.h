@@ -41,7 +41,7 @@ enum {
 
 /* Whether an invariant function scans a structure of this size at this step. Larger ones are
  * scanned less often, so that the cost per step is constant. Tests pass step 0 to force a scan. */
-static inline bool vxc_scan_is_due(uint64_t step, uint64_t items)
+static inline bool vxc_invariant_scan_is_due(uint64_t step, uint64_t items)
 {
     /* The scan period is a power of two, so that a scan is not missed when the item count
      * changes. */

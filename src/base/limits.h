@@ -141,7 +141,7 @@
 #define VXC_PAUSE_LEASES_MAX 12u
 /* send times that a client records per session timeout, to know when it sent the bytes that a
  * renewal acknowledges */
-#define VXC_CLIENT_SEND_MARKS 32u
+#define VXC_CLIENT_SEND_TIME_SAMPLES 32u
 /* bytes that a client may always have in flight, so that a light load is never delayed */
 #define VXC_CLIENT_WINDOW_BYTES_MIN (64u * VXC_KIB)
 /* bytes in flight until a latency has been measured: one second of the slowest supported link */
@@ -473,7 +473,7 @@
 #define VXC_NODE_HELD_BYTES_MAX (512ull * VXC_MIB)
 #define VXC_CONN_CONNECT_MS     2000u /* ms per attempt to resolve a name and connect */
 
-/* ---- work per loop iteration, in the units of vxc_table_work() ---- */
+/* ---- work per loop iteration, in the units of vxc_table_work_units_done() ---- */
 /* Applying the log, delivering events and large reads each stop after this much work, which takes
  * 10 to 20 ms. The loop then sends heartbeats and reads its sockets. */
 #define VXC_APPLY_WORK_PER_TURN    16384u

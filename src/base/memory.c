@@ -35,7 +35,7 @@ static const struct vxc_allocator libc = {
 static struct vxc_allocator current = {
     .malloc = libc_malloc, .realloc = libc_realloc, .free = libc_free};
 
-void vxc_memory_set(const struct vxc_allocator *allocator)
+void vxc_memory_set_allocator(const struct vxc_allocator *allocator)
 {
     current = allocator == NULL ? libc : *allocator;
 }
@@ -134,7 +134,7 @@ char *vxc_format(const char *format, ...)
     return text;
 }
 
-void vxc_need_memory(bool is_allocated, const char *what)
+void vxc_exit_unless_allocated(bool is_allocated, const char *what)
 {
     if (!is_allocated) {
         vxc_fatal("out of memory for %s; give the node more memory and restart it", what);
@@ -150,5 +150,5 @@ void vxc_memory_trim(void)
 
 void vxc_set_allocator(const struct vxc_allocator *allocator)
 {
-    vxc_memory_set(allocator);
+    vxc_memory_set_allocator(allocator);
 }

@@ -13,7 +13,7 @@
 struct vxc_allocator; /* defined in include/vxc.h */
 
 /* Sets the process's allocator; NULL = libc's. No allocation may be live. */
-void vxc_memory_set(const struct vxc_allocator *allocator);
+void vxc_memory_set_allocator(const struct vxc_allocator *allocator);
 
 void *vxc_malloc(size_t size);
 void *vxc_calloc(size_t count, size_t size);
@@ -31,7 +31,7 @@ char *vxc_format(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* For allocations whose failure cannot be handled: unless `is_allocated`, calls vxc_fatal() with
  * "out of memory for WHAT". */
-void vxc_need_memory(bool is_allocated, const char *what);
+void vxc_exit_unless_allocated(bool is_allocated, const char *what);
 
 /* Returns the free pages of the C library's heap to the system. */
 void vxc_memory_trim(void);

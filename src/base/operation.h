@@ -93,13 +93,13 @@ enum vxc_write_class {
     VXC_WRITE_CLASSES,
 };
 
-enum vxc_op_audit {
+enum vxc_op_audit_mode {
     VXC_AUDIT_NO,
     VXC_AUDIT_REQUEST, /* the request, whatever its outcome */
     VXC_AUDIT_OBJECT,  /* the object's name, also if the command is in a list */
 };
 
-enum vxc_op_nest {
+enum vxc_op_allowed_nesting {
     VXC_NEST_NO,
     VXC_NEST_SYNC, /* may be nested in a state_sync request, which is a batch of writes */
     VXC_NEST_ANY,  /* may be nested in a transaction and, if a write, in a state_sync request */
@@ -125,8 +125,8 @@ struct vxc_op_info {
     uint16_t effect;     /* enum vxc_op_effect */
     uint8_t object;      /* enum vxc_op_object */
     uint8_t write_class; /* enum vxc_write_class */
-    uint8_t audit;       /* enum vxc_op_audit */
-    uint8_t nest;        /* enum vxc_op_nest */
+    uint8_t audit;       /* enum vxc_op_audit_mode */
+    uint8_t nest;        /* enum vxc_op_allowed_nesting */
     uint8_t format;
     uint8_t traits; /* enum vxc_op_trait */
 };
@@ -159,13 +159,13 @@ static inline bool vxc_op_is_query(uint16_t op)
 }
 
 /* Whether the operation stores a map entry. The command's field `a` is then the TTL. */
-static inline bool vxc_op_stores_entry(uint16_t op)
+static inline bool vxc_op_stores_map_entry(uint16_t op)
 {
     return vxc_op_info(op)->object == VXC_OBJECT_MAP && vxc_op_has_effect(op, VXC_EFFECTS_STORE);
 }
 
 /* Whether the operation works on maps, sets, multimaps or counters. */
-static inline bool vxc_op_is_on_data(uint16_t op)
+static inline bool vxc_op_is_on_collection_or_counter(uint16_t op)
 {
     const enum vxc_op_object object = vxc_op_info(op)->object;
 

@@ -16,10 +16,10 @@ struct vxc_process {
 /* Conversions for the messages that have the fields `program`, `host` and `pid`. */
 #define VXC_PROCESS_OF_FIELDS(m) ((struct vxc_process){(m)->program, (m)->host, (uint32_t)(m)->pid})
 #define VXC_PROCESS_TO_FIELDS(m, process)                                                          \
-    vxc_process_split(process, &(m)->program, &(m)->host, &(m)->pid)
+    vxc_process_to_fields(process, &(m)->program, &(m)->host, &(m)->pid)
 
-static inline void vxc_process_split(struct vxc_process process, struct vxc_slice *program,
-                                     struct vxc_slice *host, uint32_t *pid)
+static inline void vxc_process_to_fields(struct vxc_process process, struct vxc_slice *program,
+                                         struct vxc_slice *host, uint32_t *pid)
 {
     *program = process.program;
     *host = process.host;

@@ -22,7 +22,7 @@ bool vxc_site_name_is_valid(struct vxc_slice name)
     return true;
 }
 
-void vxc_site_copy(char to[VXC_SITE_TEXT_SIZE], struct vxc_slice from)
+void vxc_site_name_copy(char to[VXC_SITE_TEXT_SIZE], struct vxc_slice from)
 {
     to[0] = '\0';
     if (vxc_site_name_is_valid(from)) {

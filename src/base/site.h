@@ -39,7 +39,7 @@ enum {
 bool vxc_site_name_is_valid(struct vxc_slice name);
 
 /* An invalid name becomes "". */
-void vxc_site_copy(char to[VXC_SITE_TEXT_SIZE], struct vxc_slice from);
+void vxc_site_name_copy(char to[VXC_SITE_TEXT_SIZE], struct vxc_slice from);
 
 static inline uint64_t vxc_term_epoch(uint64_t term)
 {

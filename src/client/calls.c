@@ -17,8 +17,8 @@ static int fail_invalid(struct vxc_client *client, const char *text)
     return VXC_EINVAL;
 }
 
-static int call_checked(struct vxc_client *client, const struct vxc_request *request,
-                        struct vxc_reply *reply)
+static int check_arguments_and_call(struct vxc_client *client, const struct vxc_request *request,
+                                    struct vxc_reply *reply)
 {
     struct vxc_reply empty = {.code = VXC_EINVAL,
                               .message = "the client and the object name must not be NULL"};
@@ -37,7 +37,7 @@ static int call_for_result(struct vxc_client *client, const struct vxc_request *
                            bool *found, int64_t *number)
 {
     struct vxc_reply reply;
-    const int rv = call_checked(client, request, &reply);
+    const int rv = check_arguments_and_call(client, request, &reply);
 
     if (rv == 0 && found != NULL) {
         *found = reply.found;
@@ -65,7 +65,7 @@ int vxc_map_put_for(struct vxc_client *client, const char *map, struct vxc_bytes
     put.key = key;
     put.value = value;
     put.ttl_ms = ttl_ms;
-    return call_checked(client, &put, NULL);
+    return check_arguments_and_call(client, &put, NULL);
 }
 
 int vxc_map_put_if_absent(struct vxc_client *client, const char *map, struct vxc_bytes key,
@@ -101,7 +101,7 @@ int vxc_map_get(struct vxc_client *client, const char *map, struct vxc_bytes key
     struct vxc_request get = request_for(VXC_CALL_MAP_GET, map);
 
     get.key = key;
-    return call_checked(client, &get, reply);
+    return check_arguments_and_call(client, &get, reply);
 }
 
 int vxc_map_remove(struct vxc_client *client, const char *map, struct vxc_bytes key, bool *removed)
@@ -122,8 +122,8 @@ int vxc_map_size(struct vxc_client *client, const char *map, int64_t *size)
 
 /* ---- sets ---- */
 
-static int call_set(struct vxc_client *client, int operation, const char *set,
-                    struct vxc_bytes value, bool *found)
+static int call_set_operation(struct vxc_client *client, int operation, const char *set,
+                              struct vxc_bytes value, bool *found)
 {
     struct vxc_request request = request_for(operation, set);
 
@@ -133,19 +133,19 @@ static int call_set(struct vxc_client *client, int operation, const char *set,
 
 int vxc_set_add(struct vxc_client *client, const char *set, struct vxc_bytes value, bool *added)
 {
-    return call_set(client, VXC_CALL_SET_ADD, set, value, added);
+    return call_set_operation(client, VXC_CALL_SET_ADD, set, value, added);
 }
 
 int vxc_set_remove(struct vxc_client *client, const char *set, struct vxc_bytes value,
                    bool *removed)
 {
-    return call_set(client, VXC_CALL_SET_REMOVE, set, value, removed);
+    return call_set_operation(client, VXC_CALL_SET_REMOVE, set, value, removed);
 }
 
 int vxc_set_contains(struct vxc_client *client, const char *set, struct vxc_bytes value,
                      bool *contained)
 {
-    return call_set(client, VXC_CALL_SET_CONTAINS, set, value, contained);
+    return call_set_operation(client, VXC_CALL_SET_CONTAINS, set, value, contained);
 }
 
 /* ---- counters ---- */
@@ -193,7 +193,7 @@ int vxc_lock(struct vxc_client *client, const char *lock, int64_t wait_ms, uint6
 
     acquire.number = wait_ms < 0 ? -1 : wait_ms;
     if (rv == 0) {
-        rv = call_checked(client, &acquire, &reply);
+        rv = check_arguments_and_call(client, &acquire, &reply);
     }
     if (rv == 0 && !reply.found) {
         rv = fail_lock(client, VXC_ETIMEOUT, lock, "the lock is held by another session");
@@ -210,7 +210,7 @@ bool vxc_lock_is_held(struct vxc_client *client, const char *lock)
 
     if (client != NULL && lock != NULL) {
         (void)pthread_mutex_lock(&client->lock);
-        vxc_parking_check(client);
+        vxc_client_detect_closed_connections(client);
         held =
             vxc_core_holds_lock(client->core, vxc_slice_of_string(lock), vxc_client_now_ms(client));
         (void)pthread_mutex_unlock(&client->lock);

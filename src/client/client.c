@@ -52,13 +52,13 @@ static void on_call_reply(void *data, const struct vxc_reply *reply);
 
 static void wake_ready_waiters(struct vxc_client *client)
 {
-    struct waiter *waiter;
+    struct waiting_thread *waiter;
 
     lock(client);
     TAILQ_FOREACH(waiter, &client->waiters, link)
     {
         if (waiter->for_ready) {
-            vxc_waiter_complete(waiter);
+            vxc_waiting_thread_complete(waiter);
         }
     }
     unlock(client);
@@ -128,7 +128,7 @@ static int create_core(struct vxc_client *client, const struct vxc_client_option
         .ping_interval_ms = options->ping_interval_ms,
         .close_grace_ms = VXC_CLIENT_CLOSE_GRACE_MS,
         .process_id = vxc_identity_process_id(client->clock),
-        .process = vxc_self_describe(client->host),
+        .process = vxc_describe_own_process(client->host),
         .data = client,
         .on_notice = on_notice,
         .on_blocking_reply = on_call_reply,
@@ -228,7 +228,7 @@ int vxc_client_create_probe(const struct vxc_client *client, const struct vxc_en
     rv = create(&options, client, probe, &err);
     if (rv == 0) {
         (*probe)->router.fixed = (*probe)->router.is_probe = true;
-        vxc_router_pin(&(*probe)->router, client->router.cluster_id);
+        vxc_router_pin_cluster_id(&(*probe)->router, client->router.cluster_id);
     }
     return rv;
 }
@@ -275,7 +275,7 @@ void vxc_client_cluster_id(struct vxc_client *client, struct vxc_cluster_pin *pi
 void vxc_client_pin(struct vxc_client *client, const struct vxc_cluster_pin *pin)
 {
     lock(client);
-    vxc_router_pin(&client->router, pin->id);
+    vxc_router_pin_cluster_id(&client->router, pin->id);
     unlock(client);
 }
 
@@ -324,14 +324,14 @@ void vxc_client_close_grace(struct vxc_client *client, uint32_t grace_ms)
     unlock(client);
 }
 
-static bool has_final_requests(const struct vxc_core *core)
+static bool has_grace_update_or_cancels(const struct vxc_core *core)
 {
     return vxc_core_is_updating_grace(core) || vxc_core_is_canceling(core);
 }
 
 /* Cancels pending acquires and lets an open session keep its full lease, then waits briefly for the
  * server. The grace period is only for clients that vanish. */
-static void send_final_requests(struct vxc_client *client)
+static void send_requests_before_close(struct vxc_client *client)
 {
     const uint64_t end_ms = vxc_client_now_ms(client) + VXC_CLIENT_SHUTDOWN_MS;
     bool waits;
@@ -342,12 +342,12 @@ static void send_final_requests(struct vxc_client *client)
     lock(client);
     vxc_core_cancel_acquires(client->core);
     vxc_core_keep_full_lease(client->core);
-    waits = has_final_requests(client->core);
+    waits = has_grace_update_or_cancels(client->core);
     unlock(client);
     while (waits && vxc_client_now_ms(client) < end_ms) {
         waits = vxc_client_wait(client, (int64_t)(end_ms - vxc_client_now_ms(client))) >= 0;
         lock(client);
-        waits = waits && has_final_requests(client->core);
+        waits = waits && has_grace_update_or_cancels(client->core);
         unlock(client);
     }
 }
@@ -365,7 +365,7 @@ void vxc_client_free(struct vxc_client *client)
     lock(client);
     vxc_keepalive_stop(client);
     unlock(client);
-    send_final_requests(client);
+    send_requests_before_close(client);
     lock(client);
     vxc_check(!client->driving);
     client->driving = true; /* only a driver thread may run the cancellation callbacks below */
@@ -375,7 +375,7 @@ void vxc_client_free(struct vxc_client *client)
     vxc_probes_stop(client);
     unlock(client);
     vxc_socket_close(client);
-    vxc_parking_close(client);
+    vxc_parked_connections_close_all(client);
     vxc_search_pool_close(client);
     vxc_client_tls_free(client);
     vxc_free(client->token_path);
@@ -388,9 +388,9 @@ void vxc_client_abandon(struct vxc_client *client)
 {
     /* Skip the lock: a thread that exists only in the parent may hold it. */
     vxc_socket_close(client); /* the parent's connection stays open */
-    vxc_parking_close(client);
+    vxc_parked_connections_close_all(client);
     vxc_search_pool_close(client);
-    vxc_probes_abandon(client);
+    vxc_probes_abandon_after_fork(client);
     (void)close(client->wake_fd);
     vxc_client_tls_free(client);
     vxc_free(client->token_path);
@@ -464,26 +464,26 @@ size_t vxc_client_pending(struct vxc_client *client)
 }
 
 /* A blocking request. */
-struct call {
+struct blocking_call {
     struct vxc_client *client;
-    struct waiter waiter;
+    struct waiting_thread waiter;
     int operation;
     struct vxc_reply *reply;
 };
 
-static void call_done(struct vxc_client *client, struct waiter *waiter)
+static void wake_blocked_caller(struct vxc_client *client, struct waiting_thread *waiter)
 {
     lock(client);
-    vxc_waiter_complete(waiter);
+    vxc_waiting_thread_complete(waiter);
     unlock(client);
 }
 
 static void on_call_reply(void *data, const struct vxc_reply *reply)
 {
-    struct call *call = data;
+    struct blocking_call *call = data;
 
     vxc_reply_copy_result(call->reply, reply, call->operation);
-    call_done(call->client, &call->waiter);
+    wake_blocked_caller(call->client, &call->waiter);
 }
 
 /* Sets client->error to explain why no server was reached, or why one refused the client. */
@@ -495,7 +495,7 @@ static void set_unreachable_error(struct vxc_client *client)
     client->error.code = VXC_ECLOSED;
     if (client->error.text[0] == '\0') {
         (void)vxc_error_set(&client->error, VXC_ECLOSED, "%s: %s", client->endpoint_text,
-                            vxc_socket_describe_wait(client));
+                            vxc_socket_describe_connect_step(client));
     }
 }
 
@@ -528,10 +528,10 @@ static int refuse_in_callback(struct vxc_client *client)
 
 /* The lock is held. The request's value is borrowed, because this function blocks until
  * completion. */
-static void call(struct vxc_client *client, const struct vxc_request *request,
-                 struct vxc_reply *reply)
+static void run_blocking_call(struct vxc_client *client, const struct vxc_request *request,
+                              struct vxc_reply *reply)
 {
-    struct call call = {.client = client, .reply = reply};
+    struct blocking_call call = {.client = client, .reply = reply};
     struct vxc_request borrowing;
     int rv = refuse_in_callback(client);
 
@@ -549,9 +549,9 @@ static void call(struct vxc_client *client, const struct vxc_request *request,
         return;
     }
     vxc_driver_send(client);
-    vxc_waiter_init(&call.waiter);
+    vxc_waiting_thread_init(&call.waiter);
     vxc_driver_wait(client, &call.waiter, UINT64_MAX);
-    vxc_waiter_deinit(&call.waiter);
+    vxc_waiting_thread_deinit(&call.waiter);
     explain_failure(client, reply);
 }
 
@@ -565,7 +565,7 @@ int vxc_client_call(struct vxc_client *client, const struct vxc_request *request
         *reply = own; /* the caller's struct may be uninitialized */
     }
     lock(client);
-    call(client, request, reply == NULL ? &own : reply);
+    run_blocking_call(client, request, reply == NULL ? &own : reply);
     unlock(client);
     code = reply == NULL ? own.code : reply->code;
     vxc_reply_free(&own);
@@ -576,7 +576,7 @@ int vxc_client_call(struct vxc_client *client, const struct vxc_request *request
 
 struct session_call {
     struct vxc_client *client;
-    struct waiter waiter;
+    struct waiting_thread waiter;
     int code;
     char text[VXC_ERROR_TEXT_MAX];
 };
@@ -587,7 +587,7 @@ static void on_session_done(void *data, int code, const char *text)
 
     call->code = code;
     (void)snprintf(call->text, sizeof call->text, "%s", text);
-    call_done(call->client, &call->waiter);
+    wake_blocked_caller(call->client, &call->waiter);
 }
 
 /* Sets client->error after a deadline: VXC_ENOTPRIMARY, VXC_ECLOSED if no server was reached, or
@@ -596,10 +596,10 @@ static int set_timeout_error(struct vxc_client *client)
 {
     const char *reason = vxc_core_disconnect_reason(client->core);
 
-    if (vxc_core_explain_wait(client->core, &client->error)) {
+    if (vxc_core_explain_no_usable_primary(client->core, &client->error)) {
         return VXC_ENOTPRIMARY;
     }
-    if (vxc_core_is_searching(client->core)) {
+    if (vxc_core_is_searching_for_primary(client->core)) {
         return vxc_error_set(&client->error, VXC_ENOTPRIMARY,
                              "the cluster has no primary; last node tried: %s",
                              client->endpoint_text);
@@ -631,7 +631,7 @@ static int establish_session(struct vxc_client *client, uint64_t session, struct
     }
     vxc_keepalive_preempt(client);
     vxc_driver_await_callback_return(client);
-    vxc_waiter_init(&call.waiter);
+    vxc_waiting_thread_init(&call.waiter);
     rv = vxc_core_establish_session(client->core, session, secret, first_sequence, timeout_ms, name,
                                     &call, on_session_done);
     if (rv == 0) {
@@ -647,7 +647,7 @@ static int establish_session(struct vxc_client *client, uint64_t session, struct
     } else {
         rv = vxc_error_set(&client->error, rv, "%s", vxc_strerror(rv));
     }
-    vxc_waiter_deinit(&call.waiter);
+    vxc_waiting_thread_deinit(&call.waiter);
     return rv;
 }
 
@@ -681,13 +681,13 @@ int vxc_client_session_resume(struct vxc_client *client, const struct vxc_sessio
 }
 
 /* The lock is held. Loops, because a ready connection can break before this thread wakes. */
-static int await_ready(struct vxc_client *client)
+static int await_ready_connection(struct vxc_client *client)
 {
     const uint64_t deadline_ms = vxc_client_now_ms(client) + client->timeout_ms;
-    struct waiter waiter;
+    struct waiting_thread waiter;
     int rv = 0;
 
-    vxc_waiter_init(&waiter);
+    vxc_waiting_thread_init(&waiter);
     waiter.for_ready = true;
     while (rv == 0 && vxc_core_state(client->core) != VXC_CORE_READY) {
         waiter.done = false;
@@ -700,7 +700,7 @@ static int await_ready(struct vxc_client *client)
             rv = set_timeout_error(client);
         }
     }
-    vxc_waiter_deinit(&waiter);
+    vxc_waiting_thread_deinit(&waiter);
     return rv;
 }
 
@@ -718,7 +718,7 @@ int vxc_client_ensure_session(struct vxc_client *client)
                                vxc_slice(NULL, 0));
     }
     if (rv == VXC_EEXISTS) { /* another thread is opening the session */
-        rv = await_ready(client);
+        rv = await_ready_connection(client);
     }
     unlock(client);
     return rv;
@@ -728,11 +728,11 @@ int vxc_client_ensure_session(struct vxc_client *client)
 static int close_session(struct vxc_client *client)
 {
     struct vxc_reply reply = {.message = ""};
-    struct call call = {.client = client, .reply = &reply};
+    struct blocking_call call = {.client = client, .reply = &reply};
     const uint64_t now_ms = vxc_client_now_ms(client);
     int rv;
 
-    vxc_waiter_init(&call.waiter);
+    vxc_waiting_thread_init(&call.waiter);
     rv = vxc_core_close_session(client->core, now_ms, now_ms + client->timeout_ms, &call,
                                 on_call_reply);
     if (rv == 0) {
@@ -742,7 +742,7 @@ static int close_session(struct vxc_client *client)
         rv = reply.code;
         vxc_reply_free(&reply);
     }
-    vxc_waiter_deinit(&call.waiter);
+    vxc_waiting_thread_deinit(&call.waiter);
     return rv;
 }
 
@@ -758,7 +758,7 @@ int vxc_client_session_close(struct vxc_client *client)
         }
         vxc_driver_await_callback_return(client);
         vxc_core_forget_session(client->core);
-        vxc_parking_turn(client);
+        vxc_parked_connections_reap(client);
         vxc_driver_wake(client);
     }
     unlock(client);
@@ -773,7 +773,7 @@ void vxc_client_session_handle(struct vxc_client *client, struct vxc_session_han
     lock(client);
     handle->session = vxc_core_session(client->core, &secret);
     if (handle->session != 0) {
-        handle->next_sequence = vxc_core_sequence(client->core);
+        handle->next_sequence = vxc_core_next_sequence(client->core);
         handle->secret_size = secret.size;
         memcpy(handle->secret, secret.data, secret.size);
         vxc_core_keep_full_lease(client->core); /* another client may resume it */
@@ -801,7 +801,7 @@ int vxc_client_connect(struct vxc_client *client, struct vxc_server *server)
     lock(client);
     rv = refuse_in_callback(client);
     if (rv == 0) {
-        rv = await_ready(client);
+        rv = await_ready_connection(client);
     }
     if (rv == 0 && server != NULL) {
         *server = *vxc_core_server(client->core);
@@ -823,7 +823,7 @@ uint64_t vxc_client_epoch(struct vxc_client *client)
 unsigned vxc_client_levels(struct vxc_client *client)
 {
     lock(client);
-    const unsigned levels = vxc_core_levels(client->core);
+    const unsigned levels = vxc_core_permission_levels(client->core);
 
     unlock(client);
     return levels;

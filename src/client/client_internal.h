@@ -24,15 +24,15 @@
 #define VXC_CLIENT_READ_SIZE (256u * 1024u)
 
 /* A thread in a blocking call. Stored on that thread's stack. */
-struct waiter {
-    TAILQ_ENTRY(waiter) link;
+struct waiting_thread {
+    TAILQ_ENTRY(waiting_thread) link;
     pthread_cond_t changed; /* signaled when done, or when the driver role is free */
     bool done;
     bool for_ready; /* done as soon as a connection is ready */
     bool denied;    /* with `for_ready`: authentication has failed */
 };
 
-TAILQ_HEAD(waiter_list, waiter);
+TAILQ_HEAD(waiter_list, waiting_thread);
 
 /* The thread that keeps a session alive (keepalive.c). */
 struct vxc_keepalive {
@@ -47,7 +47,7 @@ struct vxc_keepalive {
 };
 
 /* Parallel connections that search for the primary (connection/probe.c). */
-struct vxc_probes {
+struct vxc_primary_probes {
     bool active;
     bool following; /* the current connection attempt goes to a node that a probe found */
     uint64_t next_turn_ms;
@@ -59,7 +59,7 @@ struct vxc_probes {
 };
 
 /* Abandoned connections that stay open, so that the server starts no grace period (parking.c). */
-struct vxc_parking {
+struct vxc_parked_connections {
     size_t count;
     int fds[VXC_CLIENT_PARKED_MAX]; /* owned; oldest first */
     uint64_t checked_ms;            /* when all were last seen open */
@@ -85,10 +85,10 @@ struct vxc_search_pool {
 /* The test of the network path to a silent primary (path_check.c). */
 struct vxc_path_check {
     enum { VXC_PATH_IDLE, VXC_PATH_RESOLVING, VXC_PATH_CONNECTING } state;
-    struct vxc_endpoint witness;
+    struct vxc_endpoint control_member;
     /* while RESOLVING: host name of the member that the primary is compared with */
     struct vxc_lookup lookup;
-    int primary_fd, witness_fd; /* while CONNECTING; owned; -1 = connect failed */
+    int primary_fd, control_fd; /* while CONNECTING; owned; -1 = connect failed */
     uint64_t silent_since_ms;   /* start of the silence that was tested last */
     uint64_t due_ms;            /* time of the next step, or earliest start of the next test */
     uint64_t tested_id; /* id of the node tested last; the delay between tests applies only to it */
@@ -150,8 +150,8 @@ struct vxc_client {
     bool fails_on_refusals;
     char endpoint_text[VXC_ENDPOINT_TEXT_SIZE];
     uint8_t *read_buffer;
-    struct vxc_probes probes;
-    struct vxc_parking parking;
+    struct vxc_primary_probes probes;
+    struct vxc_parked_connections parking;
     struct vxc_search_pool search_pool;
     struct vxc_path_check path_check;
 
@@ -205,14 +205,14 @@ bool vxc_identity_has_changed(const struct vxc_client *client);
 
 /* Starts the backoff after failed authentication, while disconnected. Also fails the pending calls,
  * unless the credential files have changed since they were loaded. */
-void vxc_denial_begin(struct vxc_client *client, const char *reason);
+void vxc_auth_backoff_begin(struct vxc_client *client, const char *reason);
 /* Call it in each turn while disconnected. During the backoff, fails calls and returns true. */
-bool vxc_denial_turn(struct vxc_client *client);
-/* When to call vxc_denial_turn() next. Valid only during the backoff. */
-uint64_t vxc_denial_due_ms(const struct vxc_client *client);
+bool vxc_auth_backoff_turn(struct vxc_client *client);
+/* When to call vxc_auth_backoff_turn() next. Valid only during the backoff. */
+uint64_t vxc_auth_backoff_due_ms(const struct vxc_client *client);
 /* Call it after input on a ready connection. Reconnects if a request was denied and the credential
  * files have changed. */
-void vxc_denial_on_input(struct vxc_client *client);
+void vxc_auth_backoff_on_input(struct vxc_client *client);
 
 /* ---- client.c ---- */
 
@@ -232,21 +232,23 @@ uint64_t vxc_probes_due_ms(const struct vxc_client *client); /* UINT64_MAX = nev
 /* Call it before the socket is closed. */
 void vxc_probes_on_disconnect(struct vxc_client *client, int why);
 void vxc_probes_stop(struct vxc_client *client);
-void vxc_probes_abandon(struct vxc_client *client); /* in the child of a fork, without the lock */
+void vxc_probes_abandon_after_fork(
+    struct vxc_client *client); /* in the child of a fork, without the lock */
 
 /* ---- connection/parking.c; the lock is held ---- */
 
 /* Call it before the connection is dropped with this code. Either takes over client->fd and sets it
  * to -1, or reports the close to the core if that can start the grace period. */
-void vxc_parking_on_disconnect(struct vxc_client *client, int why);
+void vxc_client_park_or_report_close(struct vxc_client *client, int why);
 /* Closes parked connections that the server has closed or that are obsolete. Any thread may call
  * it. */
-void vxc_parking_turn(struct vxc_client *client);
-uint64_t vxc_parking_due_ms(const struct vxc_client *client); /* UINT64_MAX = never */
+void vxc_parked_connections_reap(struct vxc_client *client);
+uint64_t
+vxc_parked_connections_check_due_ms(const struct vxc_client *client); /* UINT64_MAX = never */
 /* Reports connections to the core that were closed while the driver did not run. Any thread may
  * call it. */
-void vxc_parking_check(struct vxc_client *client);
-void vxc_parking_close(struct vxc_client *client); /* does not notify the core */
+void vxc_client_detect_closed_connections(struct vxc_client *client);
+void vxc_parked_connections_close_all(struct vxc_client *client); /* does not notify the core */
 
 /* ---- connection/search_pool.c; the lock is held ---- */
 
@@ -281,7 +283,7 @@ short vxc_socket_events(const struct vxc_client *client);
 void vxc_socket_close(struct vxc_client *client);
 /* Describes the step of the connection attempt that is in progress, for an error message; "" if
  * none. */
-const char *vxc_socket_describe_wait(const struct vxc_client *client);
+const char *vxc_socket_describe_connect_step(const struct vxc_client *client);
 /* When the next turn is due even without input; UINT64_MAX = never. */
 uint64_t vxc_socket_due_ms(const struct vxc_client *client);
 
@@ -329,17 +331,18 @@ void vxc_driver_wake(struct vxc_client *client);
 void vxc_driver_send(struct vxc_client *client);
 
 /* Takes the driver role, which must be free. Releasing it wakes a waiting thread. */
-void vxc_driver_take_role(struct vxc_client *client);
-void vxc_driver_release_role(struct vxc_client *client);
+void vxc_driver_start_driving(struct vxc_client *client);
+void vxc_driver_stop_driving(struct vxc_client *client);
 /* Blocks the driver until input arrives, a timer is due, or another thread wakes it. */
 void vxc_driver_sleep(struct vxc_client *client, uint64_t deadline_ms);
 
-void vxc_waiter_init(struct waiter *waiter);
-void vxc_waiter_deinit(struct waiter *waiter);
+void vxc_waiting_thread_init(struct waiting_thread *waiter);
+void vxc_waiting_thread_deinit(struct waiting_thread *waiter);
 /* Waits until the waiter is done or the deadline (UINT64_MAX = none) passes. Drives the client if
  * no other thread does. */
-void vxc_driver_wait(struct vxc_client *client, struct waiter *waiter, uint64_t deadline_ms);
-void vxc_waiter_complete(struct waiter *waiter);
+void vxc_driver_wait(struct vxc_client *client, struct waiting_thread *waiter,
+                     uint64_t deadline_ms);
+void vxc_waiting_thread_complete(struct waiting_thread *waiter);
 
 /* ---- keepalive.c; the lock is held, except for init and deinit ---- */
 
@@ -347,7 +350,7 @@ void vxc_keepalive_init(struct vxc_client *client);
 void vxc_keepalive_deinit(struct vxc_client *client);
 /* Starts the keepalive thread, unless it exists or the application's loop drives. VXC_ENOMEM. */
 int vxc_keepalive_start(struct vxc_client *client);
-void vxc_keepalive_on_role_released(struct vxc_client *client);
+void vxc_keepalive_on_driver_released(struct vxc_client *client);
 /* Makes the keepalive thread release the driver role. Releases the lock while it waits. */
 void vxc_keepalive_preempt(struct vxc_client *client);
 /* Keeps the keepalive thread from driving, because the application's event loop does. */

@@ -41,18 +41,18 @@ void vxc_driver_deinit(struct vxc_client *client)
     (void)close(client->wake_fd);
 }
 
-void vxc_waiter_init(struct waiter *waiter)
+void vxc_waiting_thread_init(struct waiting_thread *waiter)
 {
-    *waiter = (struct waiter){.done = false};
+    *waiter = (struct waiting_thread){.done = false};
     (void)pthread_cond_init(&waiter->changed, NULL);
 }
 
-void vxc_waiter_deinit(struct waiter *waiter)
+void vxc_waiting_thread_deinit(struct waiting_thread *waiter)
 {
     (void)pthread_cond_destroy(&waiter->changed);
 }
 
-void vxc_waiter_complete(struct waiter *waiter)
+void vxc_waiting_thread_complete(struct waiting_thread *waiter)
 {
     waiter->done = true;
     (void)pthread_cond_signal(&waiter->changed);
@@ -140,7 +140,7 @@ void vxc_driver_sleep(struct vxc_client *client, uint64_t deadline_ms)
 
 /* ---- the driver role ---- */
 
-void vxc_driver_take_role(struct vxc_client *client)
+void vxc_driver_start_driving(struct vxc_client *client)
 {
     vxc_check(!client->driving);
     client->driving = true;
@@ -148,9 +148,9 @@ void vxc_driver_take_role(struct vxc_client *client)
 }
 
 /* Wakes the next driver: the library's thread if it runs, otherwise the first waiter. */
-static void offer_role(struct vxc_client *client)
+static void wake_next_driver_thread(struct vxc_client *client)
 {
-    struct waiter *waiter;
+    struct waiting_thread *waiter;
 
     (void)pthread_cond_signal(&client->role_free);
     TAILQ_FOREACH(waiter, &client->waiters, link)
@@ -162,11 +162,11 @@ static void offer_role(struct vxc_client *client)
     }
 }
 
-void vxc_driver_release_role(struct vxc_client *client)
+void vxc_driver_stop_driving(struct vxc_client *client)
 {
     client->driving = false;
-    vxc_keepalive_on_role_released(client);
-    offer_role(client);
+    vxc_keepalive_on_driver_released(client);
+    wake_next_driver_thread(client);
 }
 
 /* Runs a turn. If no callback ran, sleeps and runs another. Returns the number of callbacks. */
@@ -174,7 +174,7 @@ static int drive(struct vxc_client *client, uint64_t deadline_ms)
 {
     const uint64_t count_before = vxc_core_callback_count(client->core);
 
-    vxc_core_run_held_callbacks(client->core);
+    vxc_core_run_deferred_callbacks(client->core);
     vxc_socket_turn(client);
     if (vxc_core_callback_count(client->core) == count_before) {
         vxc_driver_sleep(client, deadline_ms);
@@ -183,7 +183,7 @@ static int drive(struct vxc_client *client, uint64_t deadline_ms)
     return (int)(vxc_core_callback_count(client->core) - count_before);
 }
 
-void vxc_driver_wait(struct vxc_client *client, struct waiter *waiter, uint64_t deadline_ms)
+void vxc_driver_wait(struct vxc_client *client, struct waiting_thread *waiter, uint64_t deadline_ms)
 {
     TAILQ_INSERT_TAIL(&client->waiters, waiter, link);
     while (!waiter->done && vxc_client_now_ms(client) < deadline_ms) {
@@ -195,15 +195,15 @@ void vxc_driver_wait(struct vxc_client *client, struct waiter *waiter, uint64_t 
             (void)vxc_thread_wait(&waiter->changed, &client->lock, deadline_ms);
             continue;
         }
-        vxc_driver_take_role(client);
+        vxc_driver_start_driving(client);
         while (!waiter->done && !client->started && vxc_client_now_ms(client) < deadline_ms) {
             (void)drive(client, deadline_ms);
         }
-        vxc_driver_release_role(client);
+        vxc_driver_stop_driving(client);
     }
     TAILQ_REMOVE(&client->waiters, waiter, link);
     if (!client->driving) {
-        offer_role(client); /* pass on a wakeup that this thread may have consumed */
+        wake_next_driver_thread(client); /* pass on a wakeup that this thread may have consumed */
     }
 }
 
@@ -219,12 +219,12 @@ static void *driver_main(void *data)
         (void)pthread_cond_wait(&client->role_free, &client->lock);
     }
     if (!client->driving) {
-        vxc_driver_take_role(client);
+        vxc_driver_start_driving(client);
         while (!client->stopping) {
             (void)drive(client, UINT64_MAX);
         }
         client->driving = false;
-        vxc_keepalive_on_role_released(client);
+        vxc_keepalive_on_driver_released(client);
     }
     (void)pthread_mutex_unlock(&client->lock);
     return NULL;
@@ -275,9 +275,9 @@ int vxc_client_stop(struct vxc_client *client)
         vxc_check(pthread_join(client->thread, NULL) == 0);
         (void)pthread_mutex_lock(&client->lock);
         client->started = client->stopping = false;
-        vxc_keepalive_on_role_released(client);
+        vxc_keepalive_on_driver_released(client);
         if (!client->driving) {
-            offer_role(client);
+            wake_next_driver_thread(client);
         }
     }
     (void)pthread_mutex_unlock(&client->lock);
@@ -296,33 +296,33 @@ int vxc_client_dispatch(struct vxc_client *client)
         callbacks = VXC_EINVAL;
     } else if (!client->driving) {
         const uint64_t before = vxc_core_callback_count(client->core);
-        vxc_driver_take_role(client);
-        vxc_core_run_held_callbacks(client->core);
+        vxc_driver_start_driving(client);
+        vxc_core_run_deferred_callbacks(client->core);
         vxc_socket_turn(client);
         callbacks = (int)(vxc_core_callback_count(client->core) - before);
-        vxc_driver_release_role(client);
+        vxc_driver_stop_driving(client);
     }
     (void)pthread_mutex_unlock(&client->lock);
     return callbacks;
 }
 
 /* Returns true if the driver role became free before the deadline. */
-static bool await_role(struct vxc_client *client, uint64_t deadline_ms)
+static bool wait_until_no_thread_drives(struct vxc_client *client, uint64_t deadline_ms)
 {
-    struct waiter waiter;
+    struct waiting_thread waiter;
 
     vxc_keepalive_preempt(client);
     if (!client->driving) {
         return !client->started;
     }
-    vxc_waiter_init(&waiter);
+    vxc_waiting_thread_init(&waiter);
     TAILQ_INSERT_TAIL(&client->waiters, &waiter, link);
     while (client->driving && vxc_client_now_ms(client) < deadline_ms) {
         (void)vxc_thread_wait(&waiter.changed, &client->lock, deadline_ms);
         vxc_keepalive_preempt(client);
     }
     TAILQ_REMOVE(&client->waiters, &waiter, link);
-    vxc_waiter_deinit(&waiter);
+    vxc_waiting_thread_deinit(&waiter);
     return !client->driving && !client->started;
 }
 
@@ -336,10 +336,10 @@ int vxc_client_wait(struct vxc_client *client, int64_t timeout_ms)
                   (uint64_t)(timeout_ms < 0 || timeout_ms > POLL_MS_MAX ? POLL_MS_MAX : timeout_ms);
     if (client->started || vxc_driver_within_callback(client)) {
         callbacks = VXC_EINVAL;
-    } else if (await_role(client, deadline_ms)) {
-        vxc_driver_take_role(client);
+    } else if (wait_until_no_thread_drives(client, deadline_ms)) {
+        vxc_driver_start_driving(client);
         callbacks = drive(client, deadline_ms);
-        vxc_driver_release_role(client);
+        vxc_driver_stop_driving(client);
     }
     (void)pthread_mutex_unlock(&client->lock);
     return callbacks;
@@ -375,8 +375,8 @@ int64_t vxc_client_timeout_ms(struct vxc_client *client)
     (void)pthread_mutex_lock(&client->lock);
     vxc_keepalive_disable(client);
     due_ms = vxc_socket_due_ms(client);
-    timeout_ms = vxc_core_has_held_callbacks(client->core) ? 0
-                 : due_ms == UINT64_MAX                    ? -1
+    timeout_ms = vxc_core_has_deferred_callbacks(client->core) ? 0
+                 : due_ms == UINT64_MAX                        ? -1
                                         : poll_timeout_ms(due_ms, vxc_client_now_ms(client));
     (void)pthread_mutex_unlock(&client->lock);
     return timeout_ms;

@@ -22,12 +22,12 @@
 /* ---- the keepalive thread ---- */
 
 /* Whether there is a session that neither the library's thread nor an external loop renews. */
-static bool is_needed(const struct vxc_client *client)
+static bool session_needs_keepalive(const struct vxc_client *client)
 {
     return !client->started && !client->has_external_loop && vxc_core_lease_ms(client->core) != 0;
 }
 
-static uint64_t takeover_ms(const struct vxc_client *client)
+static uint64_t keepalive_takeover_due_ms(const struct vxc_client *client)
 {
     const uint64_t tenth_ms = vxc_core_lease_ms(client->core) / 10;
 
@@ -39,18 +39,18 @@ static void drive(struct vxc_client *client)
 {
     struct vxc_keepalive *keepalive = &client->keepalive;
 
-    vxc_driver_take_role(client);
-    vxc_core_hold_callbacks(client->core, true);
+    vxc_driver_start_driving(client);
+    vxc_core_defer_callbacks(client->core, true);
     keepalive->is_driving = true;
-    while (!keepalive->is_preempted && !keepalive->stopping && is_needed(client)) {
+    while (!keepalive->is_preempted && !keepalive->stopping && session_needs_keepalive(client)) {
         vxc_socket_turn(client);
         if (!keepalive->is_preempted && !keepalive->stopping) {
             vxc_driver_sleep(client, UINT64_MAX);
         }
     }
     keepalive->is_driving = keepalive->is_preempted = false;
-    vxc_core_hold_callbacks(client->core, false);
-    vxc_driver_release_role(client);
+    vxc_core_defer_callbacks(client->core, false);
+    vxc_driver_stop_driving(client);
     (void)pthread_cond_broadcast(&keepalive->role_released);
 }
 
@@ -62,11 +62,12 @@ static void *keepalive_main(void *data)
     (void)pthread_setname_np(pthread_self(), "vxc-keeper");
     (void)pthread_mutex_lock(&client->lock);
     while (!keepalive->stopping) {
-        if (client->driving || !is_needed(client)) {
+        if (client->driving || !session_needs_keepalive(client)) {
             keepalive->awaits_role = true;
             (void)pthread_cond_wait(&keepalive->changed, &client->lock);
-        } else if (vxc_client_now_ms(client) < takeover_ms(client)) {
-            (void)vxc_thread_wait(&keepalive->changed, &client->lock, takeover_ms(client));
+        } else if (vxc_client_now_ms(client) < keepalive_takeover_due_ms(client)) {
+            (void)vxc_thread_wait(&keepalive->changed, &client->lock,
+                                  keepalive_takeover_due_ms(client));
         } else {
             drive(client);
         }
@@ -88,7 +89,7 @@ static void reset_after_fork(struct vxc_client *client)
 {
     if (client->keepalive.is_driving) {
         client->driving = client->asleep = client->woken = false;
-        vxc_core_hold_callbacks(client->core, false);
+        vxc_core_defer_callbacks(client->core, false);
     }
     vxc_keepalive_init(client); /* the inherited condition variables may have stale waiters */
 }
@@ -116,10 +117,10 @@ int vxc_keepalive_start(struct vxc_client *client)
                          strerror(rv));
 }
 
-void vxc_keepalive_on_role_released(struct vxc_client *client)
+void vxc_keepalive_on_driver_released(struct vxc_client *client)
 {
     client->last_driven_ms = vxc_client_now_ms(client);
-    if (client->keepalive.awaits_role && is_needed(client)) {
+    if (client->keepalive.awaits_role && session_needs_keepalive(client)) {
         client->keepalive.awaits_role = false; /* avoids repeated signals */
         (void)pthread_cond_signal(&client->keepalive.changed);
     }

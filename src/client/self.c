@@ -4,7 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
-struct vxc_process vxc_self_describe(char host[VXC_SELF_HOST_SIZE])
+struct vxc_process vxc_describe_own_process(char host[VXC_SELF_HOST_SIZE])
 {
     const char *program = program_invocation_short_name;
 

@@ -8,6 +8,6 @@
 enum { VXC_SELF_HOST_SIZE = VXC_PROCESS_TEXT_SIZE_MAX + 1 };
 
 /* The result borrows `host`. It omits the program's arguments, which can contain secrets. */
-struct vxc_process vxc_self_describe(char host[VXC_SELF_HOST_SIZE]);
+struct vxc_process vxc_describe_own_process(char host[VXC_SELF_HOST_SIZE]);
 
 #endif

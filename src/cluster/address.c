@@ -15,7 +15,7 @@ void vxc_address_copy(char to[VXC_ADDRESS_TEXT_MAX], struct vxc_slice from)
     to[size] = '\0';
 }
 
-bool vxc_address_prefers_name(const char *a, const char *b)
+bool vxc_address_is_name_preferred_over_ip(const char *a, const char *b)
 {
     struct vxc_endpoint name;
     struct vxc_endpoint numeric;
@@ -26,7 +26,7 @@ bool vxc_address_prefers_name(const char *a, const char *b)
            vxc_host_is_numeric(numeric.host);
 }
 
-const char *vxc_host_unmapped(const char *host)
+const char *vxc_host_strip_ipv4_mapped_prefix(const char *host)
 {
     static const char prefix[] = "::ffff:";
 
@@ -40,11 +40,11 @@ bool vxc_address_is_loopback(const char *address)
     struct vxc_endpoint endpoint;
 
     return vxc_endpoint_parse(address, strlen(address), &endpoint) == 0 &&
-           vxc_host_is_loopback(vxc_host_unmapped(endpoint.host));
+           vxc_host_is_loopback(vxc_host_strip_ipv4_mapped_prefix(endpoint.host));
 }
 
-int vxc_address_check_network(const char *address, uint64_t voter_id, const char *voter_address,
-                              struct vxc_error *err)
+int vxc_address_check_reachable_by_voter(const char *address, uint64_t voter_id,
+                                         const char *voter_address, struct vxc_error *err)
 {
     struct vxc_endpoint voter;
 

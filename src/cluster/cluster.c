@@ -63,7 +63,7 @@ bool vxc_cluster_has_member(const struct vxc_cluster *c, uint64_t id)
     return false;
 }
 
-static void check_self_removed(struct vxc_cluster *c)
+static void stop_if_removed_from_cluster(struct vxc_cluster *c)
 {
     struct vxc_member_view member;
 
@@ -124,10 +124,10 @@ static uint64_t service_peer(struct vxc_cluster *c, struct peer *peer, uint64_t 
         vxc_link_send_members(peer->out);
     }
     if (peer->out->state == LINK_OPEN && vxc_cluster_has_replica(c)) {
-        vxc_link_pump(peer->out);
+        vxc_link_send_queued_messages(peer->out);
     }
     if (peer->out != NULL && peer->out->state == LINK_OPEN) {
-        vxc_link_check_progress(peer->out, now_ms);
+        vxc_link_close_if_peer_not_reading(peer->out, now_ms);
     }
     return VXC_PEER_SILENCE_MS / 4;
 }
@@ -142,15 +142,15 @@ uint64_t vxc_cluster_turn(struct vxc_cluster *c)
         c->secrets_due_ms = now_ms + VXC_PEER_SECRET_RELOAD_MS;
         vxc_cluster_reload_secrets(c);
     }
-    vxc_cluster_share_id(c);
+    vxc_cluster_announce_cluster_id(c);
     if (now_ms >= c->refresh_due_ms) {
         c->refresh_due_ms = now_ms + REFRESH_INTERVAL_MS;
         vxc_cluster_clear_conflicts(c, 0);
         vxc_cluster_refresh_peers(c);
-        check_self_removed(c);
+        stop_if_removed_from_cluster(c);
         vxc_cluster_refresh_addresses(c);
-        vxc_cluster_report_addresses(c);
-        vxc_cluster_classify_links(c);
+        vxc_cluster_notify_address_changes(c);
+        vxc_cluster_update_cross_site_links(c);
         wait_ms = vxc_cluster_record_sites(c, now_ms) ? 0 : wait_ms;
     }
     for (int i = 0; i < PEERS_MAX; i++) {
@@ -161,7 +161,7 @@ uint64_t vxc_cluster_turn(struct vxc_cluster *c)
     if (c->links != NULL) {
         wait_ms = vxc_min_u64(wait_ms, VXC_PEER_HANDSHAKE_MS / 4);
     }
-    return vxc_cluster_record_members(c, now_ms) ? 0 : wait_ms;
+    return vxc_cluster_update_member_table(c, now_ms) ? 0 : wait_ms;
 }
 
 int vxc_cluster_send(struct vxc_cluster *c, uint64_t id, const struct vxc_message *message)
@@ -170,7 +170,7 @@ int vxc_cluster_send(struct vxc_cluster *c, uint64_t id, const struct vxc_messag
 
     if (peer != NULL && peer->out != NULL && peer->out->is_asynchronous &&
         vxc_cluster_has_replica(c)) {
-        vxc_link_pump(peer->out); /* so that a snapshot cannot starve heartbeats */
+        vxc_link_send_queued_messages(peer->out); /* so that a snapshot cannot starve heartbeats */
     }
     if (peer == NULL || peer->out == NULL || peer->out->state != LINK_OPEN) {
         return VXC_ECLOSED;
@@ -181,7 +181,7 @@ int vxc_cluster_send(struct vxc_cluster *c, uint64_t id, const struct vxc_messag
     return vxc_link_send(peer->out, message, VXC_FRAME_EVENT);
 }
 
-bool vxc_cluster_is_full(struct vxc_cluster *c, uint64_t id)
+bool vxc_cluster_is_send_buffer_full(struct vxc_cluster *c, uint64_t id)
 {
     return vxc_cluster_is_connected(c, id) &&
            vxc_link_send_space(vxc_cluster_peer(c, id)->out) == 0;
@@ -203,7 +203,7 @@ const char *vxc_cluster_address(const struct vxc_cluster *c, uint64_t id)
     return "";
 }
 
-uint64_t vxc_cluster_connected_ms(const struct vxc_cluster *c, uint64_t id)
+uint64_t vxc_cluster_connected_since_ms(const struct vxc_cluster *c, uint64_t id)
 {
     for (int i = 0; id != 0 && i < PEERS_MAX; i++) {
         const struct peer *peer = &c->peers[i];
@@ -217,11 +217,11 @@ uint64_t vxc_cluster_connected_ms(const struct vxc_cluster *c, uint64_t id)
 
 bool vxc_cluster_is_connected(const struct vxc_cluster *c, uint64_t id)
 {
-    return vxc_cluster_connected_ms(c, id) != UINT64_MAX;
+    return vxc_cluster_connected_since_ms(c, id) != UINT64_MAX;
 }
 
-uint32_t vxc_cluster_connected(const struct vxc_cluster *c,
-                               uint64_t ids[VXC_CONFIGURATION_MEMBERS_MAX])
+uint32_t vxc_cluster_list_connected_peers(const struct vxc_cluster *c,
+                                          uint64_t ids[VXC_CONFIGURATION_MEMBERS_MAX])
 {
     uint32_t count = 0;
 
@@ -235,23 +235,24 @@ uint32_t vxc_cluster_connected(const struct vxc_cluster *c,
     return count;
 }
 
-void vxc_cluster_count(const struct vxc_cluster *c, uint64_t *members, uint64_t *connected)
+void vxc_cluster_count_members_and_links(const struct vxc_cluster *c, uint64_t *members,
+                                         uint64_t *connected)
 {
     struct vxc_replica_member current[VXC_CONFIGURATION_MEMBERS_MAX];
     uint64_t ids[VXC_CONFIGURATION_MEMBERS_MAX];
 
     *members = vxc_cluster_members(c, current);
-    *connected = vxc_cluster_connected(c, ids);
+    *connected = vxc_cluster_list_connected_peers(c, ids);
 }
 
-uint32_t vxc_cluster_expect_of(struct vxc_cluster *c, uint64_t id)
+uint32_t vxc_cluster_member_expected_voters(struct vxc_cluster *c, uint64_t id)
 {
     const struct peer *peer = id == c->node_id ? &c->self : vxc_cluster_peer(c, id);
 
     return peer != NULL ? peer->identity.expect : 0;
 }
 
-uint8_t vxc_cluster_version(const struct vxc_cluster *c)
+uint8_t vxc_cluster_common_protocol_version(const struct vxc_cluster *c)
 {
     /* c->members lags behind the replica, and is empty before the first turn. */
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
@@ -259,21 +260,22 @@ uint8_t vxc_cluster_version(const struct vxc_cluster *c)
     uint8_t lowest = vxc_cluster_version_max(c);
 
     for (uint32_t i = 0; i < count; i++) {
-        const uint8_t version = vxc_cluster_version_of(c, members[i].id);
+        const uint8_t version = vxc_cluster_member_protocol_version(c, members[i].id);
 
         lowest = version == 0 ? 1 : version < lowest ? version : lowest;
     }
     return lowest;
 }
 
-const struct vxc_error *vxc_cluster_refused(const struct vxc_cluster *c)
+const struct vxc_error *vxc_cluster_own_refusal_error(const struct vxc_cluster *c)
 {
     return c->refused.code != 0 ? &c->refused : NULL;
 }
 
 /* ---- creation and teardown ---- */
 
-static void apply_spec(struct vxc_cluster *c, const struct vxc_cluster_spec *spec)
+static void load_configured_addresses(struct vxc_cluster *c,
+                                      const struct vxc_cluster_address_list *spec)
 {
     if (spec == NULL) {
         return;
@@ -333,9 +335,9 @@ int vxc_cluster_create(const struct vxc_cluster_options *options, struct vxc_clu
                                               .run_id = c->run_id,
                                               .expect = options->expect};
     c->created_ms = vxc_cluster_now_ms(c);
-    vxc_site_copy(c->self.identity.site,
-                  vxc_slice_of_string(options->site != NULL ? options->site : ""));
-    apply_spec(c, options->spec);
+    vxc_site_name_copy(c->self.identity.site,
+                       vxc_slice_of_string(options->site != NULL ? options->site : ""));
+    load_configured_addresses(c, options->spec);
     *out = c;
     return 0;
 }
@@ -356,7 +358,7 @@ void vxc_cluster_free(struct vxc_cluster *c)
     vxc_free(c);
 }
 
-void vxc_cluster_set_alone(struct vxc_cluster *c, uint64_t until_ms)
+void vxc_cluster_set_provisional_until(struct vxc_cluster *c, uint64_t until_ms)
 {
     c->alone_until_ms = until_ms;
 }

@@ -76,7 +76,7 @@ void vxc_member_ids_text(const struct vxc_configuration *members,
 bool vxc_member_ids_equal(const struct vxc_configuration *a, const struct vxc_configuration *b);
 
 /* --initial-cluster or --join, parsed. */
-struct vxc_cluster_spec {
+struct vxc_cluster_address_list {
     uint32_t count;
     struct vxc_cluster_address {
         uint64_t id; /* 0 = unknown (--join) */
@@ -86,14 +86,15 @@ struct vxc_cluster_spec {
 
 /* Parses "1=host:port,2=host:port,...". Ids and addresses must be unique. On VXC_EINVAL, `err`
  * names the invalid item. */
-int vxc_cluster_parse_initial(const char *text, struct vxc_cluster_spec *spec,
+int vxc_cluster_parse_initial(const char *text, struct vxc_cluster_address_list *spec,
                               struct vxc_error *err);
 /* Parses "host:port,host:port,...". */
-int vxc_cluster_parse_join(const char *text, struct vxc_cluster_spec *spec, struct vxc_error *err);
+int vxc_cluster_parse_join(const char *text, struct vxc_cluster_address_list *spec,
+                           struct vxc_error *err);
 
 /* Parses --discover, "host,host:port,...". `port` is the default port. */
-int vxc_cluster_parse_discover(const char *text, uint16_t port, struct vxc_cluster_spec *spec,
-                               struct vxc_error *err);
+int vxc_cluster_parse_discover(const char *text, uint16_t port,
+                               struct vxc_cluster_address_list *spec, struct vxc_error *err);
 
 /* Parses --advertise, "HOST" or "HOST:PORT". An IPv6 `host` gets brackets. *port is 0 if not
  * given. */
@@ -107,11 +108,11 @@ bool vxc_address_is_same(const char *a, const char *b);
 void vxc_address_copy(char to[VXC_ADDRESS_TEXT_MAX], struct vxc_slice from);
 bool vxc_address_is_loopback(const char *address);
 /* VXC_EINVAL if a new member would be on loopback, where a voter on a network cannot reach it. */
-int vxc_address_check_network(const char *address, uint64_t voter_id, const char *voter_address,
-                              struct vxc_error *err);
+int vxc_address_check_reachable_by_voter(const char *address, uint64_t voter_id,
+                                         const char *voter_address, struct vxc_error *err);
 
 /* Returns the address listed for `id`, or NULL. */
-const char *vxc_cluster_spec_address(const struct vxc_cluster_spec *spec, uint64_t id);
+const char *vxc_cluster_address_list_find(const struct vxc_cluster_address_list *spec, uint64_t id);
 
 struct vxc_cluster_options {
     uint64_t node_id;
@@ -125,9 +126,9 @@ struct vxc_cluster_options {
     const char *site;     /* NULL or "" = the recorded one; copied */
     uint32_t expect;      /* --expect, which the primary needs to know; 0 = none */
     unsigned held_format; /* upper limit on the state format advertised to peers; 0 = none */
-    const struct vxc_cluster_spec *spec; /* NULL = none; copied */
+    const struct vxc_cluster_address_list *spec; /* NULL = none; copied */
     /* saved by on_addresses_changed in an earlier run; NULL = none; copied */
-    const struct vxc_cluster_spec *cached_addresses;
+    const struct vxc_cluster_address_list *cached_addresses;
     const uint8_t *pinned_id; /* --cluster-id; NULL = none; copied */
     struct vxc_slice secret;  /* size 0 = none; copied, and wiped when freed */
     const char *secret_file;  /* checked for changes; NULL = none; borrowed */
@@ -168,7 +169,7 @@ void vxc_cluster_clear_replica(struct vxc_cluster *cluster, uint64_t last_index,
  * either founding its own cluster, or is a member whose disk is missing. Until `until_ms` (0
  * cancels), an authenticated member of a cluster that expects this node at this address stops it,
  * and while it has no replica it accepts no peers. */
-void vxc_cluster_set_alone(struct vxc_cluster *cluster, uint64_t until_ms);
+void vxc_cluster_set_provisional_until(struct vxc_cluster *cluster, uint64_t until_ms);
 
 /* Takes over a connection whose first frame is a peer_hello, and responds to it. */
 void vxc_cluster_accept(struct vxc_cluster *cluster, struct vxc_conn *conn,
@@ -180,8 +181,9 @@ void vxc_peer_send_error(struct vxc_conn *conn, uint32_t request_id, int code, c
 /* Reports that discovery has reached an authenticated node at `address`. If it is a member of this
  * cluster, the address is used for dialing it; if it has another cluster id, a conflict is
  * reported. */
-void vxc_cluster_discovered(struct vxc_cluster *cluster, uint64_t node_id,
-                            const uint8_t cluster_id[VXC_CLUSTER_ID_SIZE], const char *address);
+void vxc_cluster_on_node_discovered(struct vxc_cluster *cluster, uint64_t node_id,
+                                    const uint8_t cluster_id[VXC_CLUSTER_ID_SIZE],
+                                    const char *address);
 
 /* Runs in each turn, after the replica: dials peers that are due, moves the replica's messages into
  * the connections and, on the primary, updates the member table. Returns the ms until the next turn
@@ -191,7 +193,7 @@ uint64_t vxc_cluster_turn(struct vxc_cluster *cluster);
 /* Sends a snapshot transfer message. VXC_ECLOSED: no connection; VXC_EBUSY: its buffer is full. */
 int vxc_cluster_send(struct vxc_cluster *cluster, uint64_t peer, const struct vxc_message *message);
 
-bool vxc_cluster_is_full(struct vxc_cluster *cluster, uint64_t peer);
+bool vxc_cluster_is_send_buffer_full(struct vxc_cluster *cluster, uint64_t peer);
 
 /* A member's address; "" if unknown. Valid until the next turn. */
 const char *vxc_cluster_address(const struct vxc_cluster *cluster, uint64_t id);
@@ -199,18 +201,19 @@ const char *vxc_cluster_address(const struct vxc_cluster *cluster, uint64_t id);
 /* Whether an outgoing connection to the member is open. */
 bool vxc_cluster_is_connected(const struct vxc_cluster *cluster, uint64_t id);
 /* When the outgoing connection was opened; UINT64_MAX if there is none. */
-uint64_t vxc_cluster_connected_ms(const struct vxc_cluster *cluster, uint64_t id);
+uint64_t vxc_cluster_connected_since_ms(const struct vxc_cluster *cluster, uint64_t id);
 
 /* Whether a frame from the member is partly received. */
-bool vxc_cluster_is_receiving(struct vxc_cluster *cluster, uint64_t id);
+bool vxc_cluster_has_partial_frame_from(struct vxc_cluster *cluster, uint64_t id);
 
 /* Whether the member is known to be in another site than this node. */
 bool vxc_cluster_is_remote(const struct vxc_cluster *cluster, uint64_t id);
 
 /* The peers in this site that are connected in both directions; returns their number. *is_complete
  * is false if others may be in this site too. */
-uint32_t vxc_cluster_neighbors(const struct vxc_cluster *cluster,
-                               uint64_t ids[VXC_CONFIGURATION_MEMBERS_MAX], bool *is_complete);
+uint32_t vxc_cluster_list_peers_in_own_site(const struct vxc_cluster *cluster,
+                                            uint64_t ids[VXC_CONFIGURATION_MEMBERS_MAX],
+                                            bool *is_complete);
 
 /* Bytes of appends sent to other sites, before and after compression. */
 struct vxc_wan_stats {
@@ -224,41 +227,42 @@ uint32_t vxc_cluster_members(const struct vxc_cluster *cluster,
 /* The id of the primary; 0 = not known. */
 uint64_t vxc_cluster_primary(const struct vxc_cluster *cluster);
 /* Only peers with an open outgoing connection count; returns their number. */
-uint32_t vxc_cluster_connected(const struct vxc_cluster *cluster,
-                               uint64_t ids[VXC_CONFIGURATION_MEMBERS_MAX]);
+uint32_t vxc_cluster_list_connected_peers(const struct vxc_cluster *cluster,
+                                          uint64_t ids[VXC_CONFIGURATION_MEMBERS_MAX]);
 /* Counts the members of the newest configuration, and the peers with an open outgoing
  * connection. */
-void vxc_cluster_count(const struct vxc_cluster *cluster, uint64_t *members, uint64_t *connected);
+void vxc_cluster_count_members_and_links(const struct vxc_cluster *cluster, uint64_t *members,
+                                         uint64_t *connected);
 
 /* The highest peer protocol version that all members support, including this node. A member that
  * has not connected since this node started counts as version 1. */
-uint8_t vxc_cluster_version(const struct vxc_cluster *cluster);
+uint8_t vxc_cluster_common_protocol_version(const struct vxc_cluster *cluster);
 
 /* The version negotiated with a member; 0 if it has not connected since this node started. */
-uint8_t vxc_cluster_version_of(const struct vxc_cluster *cluster, uint64_t id);
+uint8_t vxc_cluster_member_protocol_version(const struct vxc_cluster *cluster, uint64_t id);
 
 /* The --expect of a member; 0 = none, or not known. */
-uint32_t vxc_cluster_expect_of(struct vxc_cluster *cluster, uint64_t id);
+uint32_t vxc_cluster_member_expected_voters(struct vxc_cluster *cluster, uint64_t id);
 
 /* The site that a member claims, or else the recorded one. Valid until the next turn. */
 const char *vxc_cluster_site(const struct vxc_cluster *cluster, uint64_t id);
 
 /* A failover that has removed this node. */
-struct vxc_fence {
+struct vxc_failover_removal {
     uint64_t epoch;
     char site[VXC_SITE_TEXT_SIZE];
     uint64_t index, term; /* the last entry that the failover kept */
 };
 /* NULL if no failover has removed this node. */
-const struct vxc_fence *vxc_cluster_fence(const struct vxc_cluster *cluster);
+const struct vxc_failover_removal *vxc_cluster_failover_removal(const struct vxc_cluster *cluster);
 /* Describes the removal in `err` and returns VXC_EFOREIGN. */
-int vxc_fence_explain(const struct vxc_fence *fence, struct vxc_error *err);
+int vxc_failover_removal_to_error(const struct vxc_failover_removal *fence, struct vxc_error *err);
 
 /* Why the cluster has refused this node, or NULL if it has not. */
-const struct vxc_error *vxc_cluster_refused(const struct vxc_cluster *cluster);
+const struct vxc_error *vxc_cluster_own_refusal_error(const struct vxc_cluster *cluster);
 
 /* The number of peers that belong to another cluster or list other founders. *reason describes one
  * of them, or is ""; it is valid until the next turn. */
-uint32_t vxc_cluster_conflicts(const struct vxc_cluster *cluster, const char **reason);
+uint32_t vxc_cluster_conflicting_peer_count(const struct vxc_cluster *cluster, const char **reason);
 
 #endif

@@ -54,10 +54,11 @@ static bool has_address(const struct peer *peer, const char *address)
     return false;
 }
 
-static bool is_better(const struct peer_address *a, const struct peer_address *b)
+static bool is_better_dial_address(const struct peer_address *a, const struct peer_address *b)
 {
-    return a->failed_ms != b->failed_ms ? a->failed_ms < b->failed_ms
-                                        : vxc_address_prefers_name(a->address, b->address);
+    return a->failed_ms != b->failed_ms
+               ? a->failed_ms < b->failed_ms
+               : vxc_address_is_name_preferred_over_ip(a->address, b->address);
 }
 
 const char *vxc_peer_next_address(const struct peer *peer)
@@ -67,7 +68,7 @@ const char *vxc_peer_next_address(const struct peer *peer)
     for (int i = 0; i < ADDRESS_SOURCE_COUNT; i++) {
         const struct peer_address *slot = &peer->addresses[i];
 
-        if (slot->address[0] != '\0' && (best == NULL || is_better(slot, best))) {
+        if (slot->address[0] != '\0' && (best == NULL || is_better_dial_address(slot, best))) {
             best = slot;
         }
     }
@@ -93,7 +94,7 @@ bool vxc_peer_has_moved(const struct peer *peer)
     /* An advertised address that has already failed is no reason to reconnect. */
     return advertised[0] != '\0' && peer->addresses[ADDRESS_ADVERTISED].failed_ms == 0 &&
            !vxc_address_is_same(advertised, peer->address) &&
-           !vxc_address_prefers_name(peer->address, advertised) &&
+           !vxc_address_is_name_preferred_over_ip(peer->address, advertised) &&
            (vxc_address_is_loopback(peer->address) || !vxc_address_is_loopback(advertised));
 }
 
@@ -111,7 +112,7 @@ static void record_observed_address(struct peer *peer, const char *from)
             0) {
         return;
     }
-    host = vxc_host_unmapped(source.host);
+    host = vxc_host_strip_ipv4_mapped_prefix(source.host);
     (void)snprintf(address, sizeof address, strchr(host, ':') != NULL ? "[%s]:%s" : "%s:%s", host,
                    advertised.port);
     vxc_peer_set_address(peer, ADDRESS_OBSERVED, address);
@@ -130,7 +131,8 @@ void vxc_peer_record_hello_address(struct peer *peer, const char *from)
     for (int i = 0; i < ADDRESS_SOURCE_COUNT; i++) {
         struct peer_address *slot = &peer->addresses[i];
 
-        if (slot->refused && vxc_address_prefers_name(slot->address, peer->identity.address)) {
+        if (slot->refused &&
+            vxc_address_is_name_preferred_over_ip(slot->address, peer->identity.address)) {
             slot->failed_ms = 0;
         }
     }
@@ -139,7 +141,7 @@ void vxc_peer_record_hello_address(struct peer *peer, const char *from)
 /* ---- this node's address ---- */
 
 /* Whether a peer reaches this node at `address`, or at any address if that is NULL. */
-static bool is_reached_at(const struct vxc_cluster *c, const char *address)
+static bool does_any_peer_reach_us_at(const struct vxc_cluster *c, const char *address)
 {
     for (int i = 0; i < PEERS_MAX; i++) {
         const struct peer *peer = &c->peers[i];
@@ -175,7 +177,7 @@ static const char *reported_host_name(const struct vxc_cluster *c, const char *o
     for (int i = 0; i < PEERS_MAX; i++) {
         const struct peer *peer = &c->peers[i];
 
-        if (peer->used && vxc_address_prefers_name(peer->our_address, own) &&
+        if (peer->used && vxc_address_is_name_preferred_over_ip(peer->our_address, own) &&
             (!vxc_address_is_loopback(peer->our_address) || vxc_address_is_loopback(own))) {
             return peer->our_address;
         }
@@ -192,15 +194,15 @@ void vxc_cluster_choose_own_address(struct vxc_cluster *c)
     if (!c->address_is_guess) {
         /* Keep a stored host name while it still leads to this node, even if the IP address has
          * changed. */
-        if (vxc_address_prefers_name(stored, own) &&
-            (!is_reached_at(c, NULL) || is_reached_at(c, stored))) {
+        if (vxc_address_is_name_preferred_over_ip(stored, own) &&
+            (!does_any_peer_reach_us_at(c, NULL) || does_any_peer_reach_us_at(c, stored))) {
             own = stored;
         } else if ((reported = reported_host_name(c, own)) != NULL) {
             own = reported;
         }
     } else {
         own = c->self.address[0] != '\0' ? c->self.address : own;
-        reported = is_reached_at(c, own) ? own : best_reported_address(c);
+        reported = does_any_peer_reach_us_at(c, own) ? own : best_reported_address(c);
         if (reported[0] != '\0' && (own[0] == '\0' || vxc_address_is_loopback(own) ||
                                     !vxc_address_is_loopback(reported))) {
             own = reported;
@@ -226,7 +228,7 @@ static const char *address_to_cache(struct vxc_cluster *c, uint64_t id)
                : vxc_cluster_address(c, id);
 }
 
-void vxc_cluster_report_addresses(struct vxc_cluster *c)
+void vxc_cluster_notify_address_changes(struct vxc_cluster *c)
 {
     char text[sizeof c->reported_addresses] = "";
     size_t size = 0;

@@ -47,15 +47,16 @@ static struct vxc_slice secret_of(const struct link *link, enum vxc_secret_slot 
                                                                   : secret;
 }
 
-static int prove(struct link *link, enum vxc_prover prover, const struct vxc_message *m,
-                 struct vxc_slice *proof, uint8_t out[VXC_PROOF_SIZE])
+static int sign_handshake_message(struct link *link, enum vxc_handshake_role prover,
+                                  const struct vxc_message *m, struct vxc_slice *proof,
+                                  uint8_t out[VXC_PROOF_SIZE])
 {
     return vxc_transcript_sign(&link->transcript, prover, secret_of(link, link->secret), m, proof,
                                out);
 }
 
-static int check_proof(struct link *link, enum vxc_prover prover, const struct vxc_frame *frame,
-                       struct vxc_slice proof)
+static int check_proof(struct link *link, enum vxc_handshake_role prover,
+                       const struct vxc_frame *frame, struct vxc_slice proof)
 {
     struct vxc_slice secrets[VXC_SECRET_COUNT];
 
@@ -84,7 +85,7 @@ static void abort_handshake(struct link *link, int code, const char *text)
     vxc_link_close(link, code, text, false);
 }
 
-void vxc_peer_read_text(struct vxc_slice from, char *to, size_t size)
+void vxc_peer_copy_sanitized_text(struct vxc_slice from, char *to, size_t size)
 {
     size_t count = from.size < size - 1 ? from.size : size - 1;
 
@@ -103,16 +104,16 @@ static void on_refused(struct link *link, const struct vxc_msg_error_reply *m)
     char text[VXC_ERROR_TEXT_MAX];
     int code = m->code < 0 && m->code >= INT16_MIN ? (int)m->code : VXC_EPROTO;
 
-    vxc_peer_read_text(m->message, text, sizeof text);
+    vxc_peer_copy_sanitized_text(m->message, text, sizeof text);
     vxc_cluster_log_refusal(c, link->peer, VXC_LOGGED_REFUSED_BY_PEER, code,
                             vxc_conn_address(link->conn), text);
     /* Only a trusted peer's refusal can stop this node. */
-    if (code == VXC_EFOREIGN && vxc_link_may_stop_node(link)) {
+    if (code == VXC_EFOREIGN && vxc_link_is_trusted_to_stop_node(link)) {
         vxc_cluster_set_refused(c, code, vxc_conn_address(link->conn), text);
-    } else if (code == VXC_ECONFLICT && vxc_link_may_stop_node(link)) {
-        vxc_cluster_on_history_refusal(c, &link->other, text);
+    } else if (code == VXC_ECONFLICT && vxc_link_is_trusted_to_stop_node(link)) {
+        vxc_cluster_on_duplicate_restore_error(c, &link->other, text);
     } else if (link->proof_accepted) {
-        vxc_cluster_on_founding_refusal(c, &link->other, code, text);
+        vxc_cluster_on_handshake_refusal(c, &link->other, code, text);
     } else if (code == VXC_EFOREIGN && link->state == LINK_HELLO && link->peer->id != 0 &&
                vxc_cluster_id(c).size != 0 && !vxc_cluster_has_secret(c)) {
         /* older releases send VXC_EFOREIGN before authenticating, so only report the conflict */
@@ -175,7 +176,7 @@ void vxc_peer_read_address(struct vxc_slice advertised, const char *from,
 {
     struct vxc_endpoint endpoint;
 
-    vxc_peer_read_text(advertised, address, VXC_ADDRESS_TEXT_MAX);
+    vxc_peer_copy_sanitized_text(advertised, address, VXC_ADDRESS_TEXT_MAX);
     if (vxc_endpoint_parse(address, strlen(address), &endpoint) != 0 ||
         vxc_host_is_wildcard(endpoint.host) ||
         (vxc_host_is_loopback(endpoint.host) && !vxc_address_is_loopback(from))) {
@@ -230,7 +231,7 @@ static int read_hello(struct link *link, const struct vxc_msg_peer_hello *m, str
      * only after it has authenticated. */
     return link->expects_us || same_cluster(c, m->cluster_id)
                ? 0
-               : vxc_cluster_check_id(c, identity, err);
+               : vxc_cluster_check_peer_cluster_id(c, identity, err);
 }
 
 void vxc_link_on_hello(struct link *link, const struct vxc_frame *frame)
@@ -262,9 +263,9 @@ void vxc_link_on_hello(struct link *link, const struct vxc_frame *frame)
     challenge.peer_challenge.nonce = vxc_slice(nonce, sizeof nonce);
     vxc_cluster_reload_secrets(c);
     rv = vxc_transcript_add(&link->transcript, frame->kind, frame->payload);
-    rv = rv != 0
-             ? rv
-             : prove(link, VXC_PROVER_ACCEPTOR, &challenge, &challenge.peer_challenge.proof, proof);
+    rv = rv != 0 ? rv
+                 : sign_handshake_message(link, VXC_PROVER_ACCEPTOR, &challenge,
+                                          &challenge.peer_challenge.proof, proof);
     rv = rv != 0 ? rv : vxc_link_send(link, &challenge, VXC_FRAME_RESPONSE);
     if (rv != 0) {
         vxc_link_close(link, rv, "out of memory", false);
@@ -335,8 +336,10 @@ static int send_proof(struct link *link)
     m.peer_proof.founders = vxc_buffer_slice(&encoded);
     m.peer_proof.site = vxc_slice_of_string(link->cluster->self.identity.site);
     m.peer_proof.expect = link->cluster->self.identity.expect;
-    m.peer_proof.knows_other_directory = vxc_cluster_has_lost_disk(link->cluster, &link->other);
-    rv = rv != 0 ? rv : prove(link, VXC_PROVER_DIALER, &m, &m.peer_proof.proof, proof);
+    m.peer_proof.knows_other_directory =
+        vxc_cluster_peer_has_other_data_dir(link->cluster, &link->other);
+    rv = rv != 0 ? rv
+                 : sign_handshake_message(link, VXC_PROVER_DIALER, &m, &m.peer_proof.proof, proof);
     rv = rv != 0 ? rv : vxc_link_send(link, &m, VXC_FRAME_REQUEST);
     vxc_buffer_free(&encoded);
     return rv;
@@ -355,7 +358,7 @@ static void reject_wiped_peer(struct link *link, const char *text)
 /* Handles an acceptor that knows the secret but belongs to another cluster. If this node has a
  * cluster id, it still sends its proof, so that both report the conflict. proof_accepted stays
  * false, so the peer cannot stop this node. */
-static void on_other_cluster(struct link *link, const char *text)
+static void on_acceptor_of_other_cluster(struct link *link, const char *text)
 {
     vxc_cluster_report_conflict(link->cluster, link->other.id, text);
     if (link->sent_id && send_proof(link) == 0) {
@@ -375,11 +378,11 @@ static void on_challenge(struct link *link, const struct vxc_frame *frame)
     rv = rv != 0 ? vxc_error_set(&err, VXC_EPROTO, "malformed peer challenge")
                  : read_challenge(link, &m.peer_challenge, &err);
     rv = rv != 0 ? rv : check_proof(link, VXC_PROVER_ACCEPTOR, frame, m.peer_challenge.proof);
-    if (rv == 0 && vxc_cluster_check_id(c, &link->other, &err) != 0) {
-        on_other_cluster(link, err.text);
+    if (rv == 0 && vxc_cluster_check_peer_cluster_id(c, &link->other, &err) != 0) {
+        on_acceptor_of_other_cluster(link, err.text);
         return;
     }
-    if (rv == VXC_ESECRET && vxc_cluster_check_id(c, &link->other, &err) != 0) {
+    if (rv == VXC_ESECRET && vxc_cluster_check_peer_cluster_id(c, &link->other, &err) != 0) {
         rv = VXC_EFOREIGN; /* report the different cluster rather than the different secret */
     } else if (rv == VXC_ESECRET) {
         (void)vxc_error_set(
@@ -388,7 +391,7 @@ static void on_challenge(struct link *link, const struct vxc_frame *frame)
     }
     if (rv == 0 &&
         (rv = vxc_cluster_check_membership(c, &link->other, false, &err)) == VXC_EFOREIGN &&
-        !link->other.has_cluster_id && vxc_cluster_has_lost_disk(c, &link->other)) {
+        !link->other.has_cluster_id && vxc_cluster_peer_has_other_data_dir(c, &link->other)) {
         reject_wiped_peer(link, err.text);
         return;
     }
@@ -414,7 +417,7 @@ static void on_challenge(struct link *link, const struct vxc_frame *frame)
 
 /* Stops this node, which has founded or is about to found its own cluster although an existing one
  * expects it here. Either its disk is missing, or the operator omitted --join. */
-static void refuse_empty_start(struct link *link)
+static void stop_node_started_without_data(struct link *link)
 {
     struct vxc_cluster *c = link->cluster;
     struct vxc_replica_status status = {0};
@@ -446,13 +449,13 @@ static int check_dialer(struct link *link, struct vxc_slice founders, struct vxc
     struct vxc_cluster *c = link->cluster;
     int rv;
 
-    if (vxc_cluster_check_id(c, &link->other, err) != 0) {
+    if (vxc_cluster_check_peer_cluster_id(c, &link->other, err) != 0) {
         vxc_cluster_report_dialer_conflict(c, &link->other, err->text);
         /* VXC_EFOREIGN would stop a dialer that has not seen our cluster id, so send a milder error
          * then. */
         return link->sent_id ? VXC_EFOREIGN : VXC_EADDRESS;
     }
-    rv = vxc_cluster_check_history(c, &link->other, err);
+    rv = vxc_cluster_check_duplicate_restore(c, &link->other, err);
     rv = rv != 0 ? rv : vxc_cluster_check_membership(c, &link->other, true, err);
     if (rv == 0 || rv == VXC_ENOTFOUND) {
         const int mismatch = vxc_cluster_check_founders(c, &link->other, founders, err);
@@ -477,17 +480,18 @@ static void on_proof(struct link *link, const struct vxc_frame *frame)
                             "nodes of a cluster the same --secret-file",
                             (unsigned long long)link->other.id, (unsigned long long)c->node_id);
     }
-    if (rv == 0 && link->expects_us && !link->other.is_anonymous && vxc_cluster_is_alone(c)) {
-        refuse_empty_start(link);
+    if (rv == 0 && link->expects_us && !link->other.is_anonymous &&
+        vxc_cluster_is_provisional_single_node(c)) {
+        stop_node_started_without_data(link);
         return;
     }
-    if (rv == 0 && vxc_link_fence_dialer(link)) {
+    if (rv == 0 && vxc_link_reject_if_removed_by_failover(link)) {
         return;
     }
     rv = rv != 0 ? rv : check_dialer(link, m.peer_proof.founders, &err);
     if (rv == 0 && m.peer_proof.knows_other_directory && !link->other.is_anonymous &&
-        vxc_cluster_founds_without(c, link->other.id)) {
-        refuse_empty_start(link);
+        vxc_cluster_is_founding_without_peer(c, link->other.id)) {
+        stop_node_started_without_data(link);
         return;
     }
     if (rv == 0 && vxc_cluster_add_peer(c, link->other.id) == NULL) {
@@ -498,14 +502,14 @@ static void on_proof(struct link *link, const struct vxc_frame *frame)
         return;
     }
     link->proof_accepted = true;
-    vxc_site_copy(link->other.site, m.peer_proof.site);
+    vxc_site_name_copy(link->other.site, m.peer_proof.site);
     link->other.expect = m.peer_proof.expect;
     rv = vxc_link_send(link, &welcome, VXC_FRAME_RESPONSE);
     if (rv != 0) {
         vxc_link_close(link, rv, "out of memory", false);
         return;
     }
-    vxc_link_opened(link);
+    vxc_link_on_handshake_complete(link);
 }
 
 void vxc_link_on_handshake(struct link *link, const struct vxc_frame *frame)
@@ -519,9 +523,9 @@ void vxc_link_on_handshake(struct link *link, const struct vxc_frame *frame)
         on_challenge(link, frame);
     } else if (link->state == LINK_PROOF && link->outgoing && link->proof_accepted &&
                frame->kind == VXC_KIND_PEER_WELCOME) {
-        vxc_link_opened(link);
+        vxc_link_on_handshake_complete(link);
     } else if (link->outgoing && link->proof_accepted && frame->kind == VXC_KIND_PEER_FENCE) {
-        vxc_link_on_fence(link, frame->payload);
+        vxc_link_on_failover_removal(link, frame->payload);
         vxc_link_close(link, VXC_EFOREIGN, "a failover has removed this node", false);
     } else if (link->state == LINK_PROOF && !link->outgoing && frame->kind == VXC_KIND_PEER_PROOF) {
         on_proof(link, frame);

@@ -22,7 +22,7 @@ static void record_conflict(struct vxc_cluster *c, uint64_t peer, bool blocks_el
                             const char *text)
 {
     const uint64_t now_ms = vxc_cluster_now_ms(c);
-    struct conflict *conflict = c->conflicts;
+    struct cluster_conflict *conflict = c->conflicts;
 
     while (conflict < c->conflicts + c->conflict_count && conflict->peer != peer) {
         conflict++;
@@ -32,7 +32,7 @@ static void record_conflict(struct vxc_cluster *c, uint64_t peer, bool blocks_el
     }
     if (conflict == c->conflicts + c->conflict_count) {
         c->conflict_count++;
-        *conflict = (struct conflict){.peer = peer};
+        *conflict = (struct cluster_conflict){.peer = peer};
         (void)snprintf(conflict->text, sizeof conflict->text, "%s", text);
         vxc_logger_event(c->logger, VXC_LOGGED_CLUSTER_CONFLICT, "peer=%" PRIu64 " reason=\"%s\"",
                          peer, text);
@@ -54,7 +54,7 @@ void vxc_cluster_report_dialer_conflict(struct vxc_cluster *c, const struct peer
     record_conflict(c, identity->id, !identity->is_anonymous, text);
 }
 
-static bool has_blocking_conflict(const struct vxc_cluster *c)
+static bool has_conflict_blocking_elections(const struct vxc_cluster *c)
 {
     for (uint32_t i = 0; i < c->conflict_count; i++) {
         if (c->conflicts[i].blocks_election) {
@@ -67,7 +67,7 @@ static bool has_blocking_conflict(const struct vxc_cluster *c)
 void vxc_cluster_clear_conflicts(struct vxc_cluster *c, uint64_t accepted_peer)
 {
     for (uint32_t i = c->conflict_count; i > 0; i--) {
-        struct conflict *conflict = &c->conflicts[i - 1];
+        struct cluster_conflict *conflict = &c->conflicts[i - 1];
 
         if (conflict->peer == accepted_peer ||
             vxc_cluster_now_ms(c) - conflict->seen_ms >= VXC_PEER_CONFLICT_MS) {
@@ -79,7 +79,7 @@ void vxc_cluster_clear_conflicts(struct vxc_cluster *c, uint64_t accepted_peer)
     }
 }
 
-uint32_t vxc_cluster_conflicts(const struct vxc_cluster *c, const char **reason)
+uint32_t vxc_cluster_conflicting_peer_count(const struct vxc_cluster *c, const char **reason)
 {
     *reason = c->conflict_count > 0 ? c->conflicts[0].text : "";
     return c->conflict_count;
@@ -111,8 +111,8 @@ void vxc_peer_identity_set_cluster_id(struct peer_identity *identity, struct vxc
     }
 }
 
-int vxc_cluster_check_id(const struct vxc_cluster *c, const struct peer_identity *identity,
-                         struct vxc_error *err)
+int vxc_cluster_check_peer_cluster_id(const struct vxc_cluster *c,
+                                      const struct peer_identity *identity, struct vxc_error *err)
 {
     /* a node without an id must not take the logs of two clusters at once */
     const uint8_t *expected = has_cluster_id(c) ? vxc_cluster_id(c).data
@@ -144,7 +144,7 @@ void vxc_link_on_cluster_id(struct link *link, struct vxc_slice id)
         return;
     }
     vxc_peer_identity_set_cluster_id(&identity, id);
-    if (vxc_cluster_check_id(link->cluster, &identity, &err) == 0) {
+    if (vxc_cluster_check_peer_cluster_id(link->cluster, &identity, &err) == 0) {
         link->other = identity;
         return;
     }
@@ -152,15 +152,16 @@ void vxc_link_on_cluster_id(struct link *link, struct vxc_slice id)
     vxc_link_close(link, VXC_EFOREIGN, err.text, false);
 }
 
-void vxc_cluster_discovered(struct vxc_cluster *c, uint64_t node_id,
-                            const uint8_t cluster_id[VXC_CLUSTER_ID_SIZE], const char *address)
+void vxc_cluster_on_node_discovered(struct vxc_cluster *c, uint64_t node_id,
+                                    const uint8_t cluster_id[VXC_CLUSTER_ID_SIZE],
+                                    const char *address)
 {
     struct peer_identity identity = {.id = node_id};
     struct peer *peer = vxc_cluster_peer(c, node_id);
     struct vxc_error err = {0};
 
     vxc_peer_identity_set_cluster_id(&identity, vxc_slice(cluster_id, VXC_CLUSTER_ID_SIZE));
-    if (vxc_cluster_check_id(c, &identity, &err) != 0) {
+    if (vxc_cluster_check_peer_cluster_id(c, &identity, &err) != 0) {
         (void)vxc_error_prefix(&err, "--discover leads to %.100s", address);
         vxc_cluster_report_conflict(c, node_id, err.text);
     } else if (peer != NULL && !vxc_cluster_is_connected(c, node_id)) {
@@ -168,7 +169,7 @@ void vxc_cluster_discovered(struct vxc_cluster *c, uint64_t node_id,
     }
 }
 
-void vxc_cluster_share_id(struct vxc_cluster *c)
+void vxc_cluster_announce_cluster_id(struct vxc_cluster *c)
 {
     if (c->id_shared || !has_cluster_id(c)) {
         return;
@@ -185,11 +186,11 @@ void vxc_cluster_share_id(struct vxc_cluster *c)
 
 /* ---- two restores of one snapshot ---- */
 
-int vxc_cluster_check_history(struct vxc_cluster *c, const struct peer_identity *identity,
-                              struct vxc_error *err)
+int vxc_cluster_check_duplicate_restore(struct vxc_cluster *c, const struct peer_identity *identity,
+                                        struct vxc_error *err)
 {
     if (!identity->cluster_id_matches ||
-        !vxc_cluster_has_lost_disk(c, identity)) { /* a wiped node has no id */
+        !vxc_cluster_peer_has_other_data_dir(c, identity)) { /* a wiped node has no id */
         return 0;
     }
     (void)vxc_error_set(
@@ -204,8 +205,8 @@ int vxc_cluster_check_history(struct vxc_cluster *c, const struct peer_identity 
 
 /* This node stops only if its own member table lacks its data directory. Otherwise a majority has
  * accepted it, and it may hold acknowledged writes. */
-void vxc_cluster_on_history_refusal(struct vxc_cluster *c, const struct peer_identity *identity,
-                                    const char *text)
+void vxc_cluster_on_duplicate_restore_error(struct vxc_cluster *c,
+                                            const struct peer_identity *identity, const char *text)
 {
     struct vxc_member_view self;
     char by[32];
@@ -234,7 +235,7 @@ static bool is_founding(struct vxc_cluster *c)
     return !has_cluster_id(c) && vxc_configuration_find(vxc_cluster_founders(c), c->node_id) >= 0;
 }
 
-bool vxc_cluster_founds_without(struct vxc_cluster *c, uint64_t peer)
+bool vxc_cluster_is_founding_without_peer(struct vxc_cluster *c, uint64_t peer)
 {
     return is_founding(c) && vxc_configuration_find(vxc_cluster_founders(c), peer) < 0;
 }
@@ -251,9 +252,11 @@ static void on_founding_conflict(struct vxc_cluster *c, const struct peer_identi
     }
 }
 
-static void describe_mismatch(const struct vxc_cluster *c, const struct peer_identity *identity,
-                              const struct vxc_configuration *theirs,
-                              const struct vxc_configuration *ours, struct vxc_error *err)
+static void describe_founder_list_mismatch(const struct vxc_cluster *c,
+                                           const struct peer_identity *identity,
+                                           const struct vxc_configuration *theirs,
+                                           const struct vxc_configuration *ours,
+                                           struct vxc_error *err)
 {
     char their_ids[VXC_MEMBER_IDS_TEXT_SIZE];
     char our_ids[VXC_MEMBER_IDS_TEXT_SIZE];
@@ -298,7 +301,7 @@ int vxc_cluster_check_founders(struct vxc_cluster *c, const struct peer_identity
     /* This node no longer has entry 1, so compare with its current members instead. A peer that is
      * a member needs no check, since a snapshot will replace its log; any other founder is about to
      * start a second cluster. */
-    if (ours.count == 0 && peer_is_founding && vxc_cluster_knows_members(c) &&
+    if (ours.count == 0 && peer_is_founding && vxc_cluster_config_includes_self(c) &&
         !vxc_cluster_has_member(c, identity->id)) {
         for (; ours.count < c->member_count; ours.count++) {
             ours.members[ours.count].id = c->members[ours.count].id;
@@ -308,7 +311,7 @@ int vxc_cluster_check_founders(struct vxc_cluster *c, const struct peer_identity
         !(peer_is_founding || is_founding(c))) {
         return 0;
     }
-    describe_mismatch(c, identity, &theirs, &ours, err);
+    describe_founder_list_mismatch(c, identity, &theirs, &ours, err);
     if (identity->is_anonymous) {
         /* an anonymous dialer cannot stop this node; a real founder is checked when we dial it */
         vxc_cluster_report_dialer_conflict(c, identity, err->text);
@@ -318,8 +321,8 @@ int vxc_cluster_check_founders(struct vxc_cluster *c, const struct peer_identity
     return VXC_EINVAL;
 }
 
-void vxc_cluster_on_founding_refusal(struct vxc_cluster *c, const struct peer_identity *identity,
-                                     int code, const char *text)
+void vxc_cluster_on_handshake_refusal(struct vxc_cluster *c, const struct peer_identity *identity,
+                                      int code, const char *text)
 {
     struct vxc_error err = {0};
     char ids[VXC_MEMBER_IDS_TEXT_SIZE];
@@ -342,14 +345,14 @@ void vxc_cluster_on_founding_refusal(struct vxc_cluster *c, const struct peer_id
 
 /* ---- elections ---- */
 
-bool vxc_link_blocks_election(const struct link *link, uint16_t kind)
+bool vxc_link_must_drop_vote_message(const struct link *link, uint16_t kind)
 {
     const struct vxc_cluster *c = link->cluster;
     /* Do not vote just after the start: these founders may be a wiped site of an existing cluster,
      * whose other members are about to connect. */
     const bool is_listening =
         vxc_cluster_has_secret(c) && vxc_cluster_now_ms(c) < c->created_ms + VXC_PROBATION_WAIT_MS;
-    const bool must_not_found = c->is_pinned || is_listening || has_blocking_conflict(c);
+    const bool must_not_found = c->is_pinned || is_listening || has_conflict_blocking_elections(c);
     struct vxc_replica_status status;
 
     if ((kind != VXC_KIND_PEER_VOTE && kind != VXC_KIND_PEER_VOTE_RESULT) || has_cluster_id(c)) {

@@ -80,7 +80,7 @@ struct link {
     bool is_asynchronous;
     enum link_state state;
     struct peer_identity other; /* from its hello if incoming, else its challenge */
-    struct vxc_transcript transcript;
+    struct vxc_handshake_transcript transcript;
     enum vxc_secret_slot secret; /* which of our secrets both sides know */
     /* incoming: the dialer expects our node id, but in a cluster that is not ours */
     bool expects_us;
@@ -117,7 +117,7 @@ struct peer_address {
 /* Rate-limit state for logging refusals with one error code. Codes can alternate when a peer is
  * dialed at several addresses, so each has its own entry. */
 enum { REFUSAL_CODES_MAX = 8 };
-struct refusal_log {
+struct refusal_log_rate_limit {
     int code; /* 0 = none */
     uint64_t logged_ms;
     uint64_t suppressed; /* log lines suppressed since logged_ms */
@@ -138,11 +138,11 @@ struct peer {
     uint64_t dial_ms;       /* when to dial next */
     uint64_t delay_ms;      /* current redial backoff */
     uint64_t record_due_ms; /* earliest time to update its row in the member table */
-    struct refusal_log refusals[REFUSAL_CODES_MAX];
+    struct refusal_log_rate_limit refusals[REFUSAL_CODES_MAX];
 };
 
 /* A peer that belongs to another cluster or lists other founders. */
-struct conflict {
+struct cluster_conflict {
     uint64_t peer;
     uint64_t seen_ms;
     bool blocks_election; /* false if it comes only from an unauthenticated incoming connection */
@@ -154,8 +154,8 @@ struct vxc_cluster {
     uint32_t ack_timeout_ms;            /* TCP timeout for an unresponsive host */
     char address[VXC_ADDRESS_TEXT_MAX]; /* this node's configured address; "" = unknown */
     bool address_is_guess;
-    struct vxc_cluster_spec spec;
-    struct vxc_cluster_spec cached_addresses; /* peer addresses saved by an earlier run */
+    struct vxc_cluster_address_list spec;
+    struct vxc_cluster_address_list cached_addresses; /* peer addresses saved by an earlier run */
     char reported_addresses
         [VXC_MEMBER_ADDRESSES_TEXT_MAX]; /* as last passed to on_addresses_changed */
     struct vxc_secrets secrets;
@@ -175,7 +175,7 @@ struct vxc_cluster {
     uint8_t pinned_id[VXC_CLUSTER_ID_SIZE];
     bool id_shared; /* the cluster id was sent to peers that connected before it existed */
     struct vxc_configuration founders; /* count 0 = not known */
-    struct conflict conflicts[VXC_CONFIGURATION_MEMBERS_MAX];
+    struct cluster_conflict conflicts[VXC_CONFIGURATION_MEMBERS_MAX];
     uint32_t conflict_count;
 
     struct vxc_replica *replica; /* NULL while the node has no replica */
@@ -189,7 +189,7 @@ struct vxc_cluster {
     uint64_t refresh_due_ms; /* when the configuration and the member table are read next */
     struct peer peers[PEERS_MAX];
     uint64_t created_ms;
-    uint64_t alone_until_ms; /* see vxc_cluster_set_alone() */
+    uint64_t alone_until_ms; /* see vxc_cluster_set_provisional_until() */
     struct peer self;        /* this node's own address and identity */
     /* incremented when the member addresses must be sent to the peers again */
     uint64_t address_version;
@@ -197,11 +197,11 @@ struct vxc_cluster {
     struct vxc_engine_entry entries[VXC_PEER_ENTRIES_MAX]; /* entries of the frame being decoded */
     struct vxc_buffer compressed, decompressed;            /* scratch space for appends */
     struct vxc_wan_stats wan;
-    struct refusal_log unknown_peer_refusals
-        [REFUSAL_CODES_MAX];  /* rate limits for logging refusals of unknown peers */
-    struct vxc_error refused; /* why this node must stop; code 0 = not refused */
-    struct vxc_fence fence;   /* epoch 0 = none */
-    uint64_t sites_due_ms;    /* earliest time to propose a member's site */
+    struct refusal_log_rate_limit unknown_peer_refusals
+        [REFUSAL_CODES_MAX];           /* rate limits for logging refusals of unknown peers */
+    struct vxc_error refused;          /* why this node must stop; code 0 = not refused */
+    struct vxc_failover_removal fence; /* epoch 0 = none */
+    uint64_t sites_due_ms;             /* earliest time to propose a member's site */
 };
 
 /* ---- cluster.c ---- */
@@ -240,7 +240,7 @@ struct peer *vxc_peer_create(struct vxc_cluster *c, uint64_t id);
 void vxc_peer_schedule_dial(struct vxc_cluster *c, struct peer *peer);
 /* Whether this node is in its own latest configuration. A joining node has no configuration yet, or
  * replays old ones. */
-bool vxc_cluster_knows_members(const struct vxc_cluster *c);
+bool vxc_cluster_config_includes_self(const struct vxc_cluster *c);
 /* Updates the peer table from the newest configuration. Non-members with an incoming connection
  * stay, because they may be members in a configuration that this node lacks. */
 void vxc_cluster_refresh_peers(struct vxc_cluster *c);
@@ -253,7 +253,7 @@ void vxc_cluster_refresh_addresses(struct vxc_cluster *c);
 void vxc_peer_dial(struct vxc_cluster *c, struct peer *peer);
 /* Closes the link and detaches it from its peer. With `flush`, buffered data is sent first. */
 void vxc_link_close(struct link *link, int code, const char *reason, bool flush);
-void vxc_link_opened(struct link *link);
+void vxc_link_on_handshake_complete(struct link *link);
 
 /* ---- link_traffic.c ---- */
 
@@ -268,9 +268,9 @@ int vxc_peer_send(struct vxc_conn *conn, const struct vxc_message *message, uint
 /* How many more bytes fit below the link's send buffer limit. */
 size_t vxc_link_send_space(const struct link *link);
 /* Moves the replica's messages for the peer into the connection, until it is full. */
-void vxc_link_pump(struct link *link);
+void vxc_link_send_queued_messages(struct link *link);
 /* Closes the link if the peer has stopped acknowledging sent data. */
-void vxc_link_check_progress(struct link *link, uint64_t now_ms);
+void vxc_link_close_if_peer_not_reading(struct link *link, uint64_t now_ms);
 /* Called when the peer is reachable again. Redials immediately unless the outgoing link is
  * connected and not stalled. */
 void vxc_peer_redial_if_stalled(struct peer *peer, int code);
@@ -279,9 +279,9 @@ void vxc_peer_redial_if_stalled(struct peer *peer, int code);
 
 /* Whether `a` is a host name and `b` is a numeric address with the same port. The name is then
  * preferred, because it survives a change of IP address. */
-bool vxc_address_prefers_name(const char *a, const char *b);
+bool vxc_address_is_name_preferred_over_ip(const char *a, const char *b);
 /* Strips the prefix from an IPv4-mapped address such as ::ffff:10.0.0.1. */
-const char *vxc_host_unmapped(const char *host);
+const char *vxc_host_strip_ipv4_mapped_prefix(const char *host);
 
 /* ---- cluster_address.c ---- */
 
@@ -299,7 +299,7 @@ bool vxc_peer_has_moved(const struct peer *peer);
 /* Chooses the address that this node advertises, and stores it in self.address. */
 void vxc_cluster_choose_own_address(struct vxc_cluster *c);
 /* Calls on_addresses_changed if the members' addresses have changed. */
-void vxc_cluster_report_addresses(struct vxc_cluster *c);
+void vxc_cluster_notify_address_changes(struct vxc_cluster *c);
 /* Receive and send peer_members. Receiving may close the link. */
 void vxc_link_on_members(struct link *link, struct vxc_slice payload);
 void vxc_link_send_members(struct link *link);
@@ -310,7 +310,7 @@ void vxc_link_send_hello(struct link *link); /* once an outgoing link has connec
 /* Handles a frame on a link that is not open yet. */
 void vxc_link_on_handshake(struct link *link, const struct vxc_frame *frame);
 /* Copies a peer's text, sanitized for a quoted log field. */
-void vxc_peer_read_text(struct vxc_slice from, char *to, size_t size);
+void vxc_peer_copy_sanitized_text(struct vxc_slice from, char *to, size_t size);
 /* Copies the address that a peer advertised on a connection from `from`. Yields "" if it is
  * invalid, a wildcard, or another host's loopback address. */
 void vxc_peer_read_address(struct vxc_slice advertised, const char *from,
@@ -324,10 +324,11 @@ bool vxc_cluster_has_secret(const struct vxc_cluster *c);
 /* Returns 0 if the handshake may begin, or VXC_ESECRET. Sets other.is_anonymous. */
 int vxc_link_check_trust(struct link *link, struct vxc_error *err);
 /* Like vxc_link_check_trust(), for any connection of a node without a secret. */
-int vxc_conn_check_secretless(const struct vxc_conn *conn, bool outgoing, bool refuses_anonymous,
-                              bool *is_anonymous, struct vxc_error *err);
+int vxc_conn_check_peer_without_secret(const struct vxc_conn *conn, bool outgoing,
+                                       bool refuses_anonymous, bool *is_anonymous,
+                                       struct vxc_error *err);
 /* Whether a refusal on this link is trusted enough to stop the node. */
-bool vxc_link_may_stop_node(const struct link *link);
+bool vxc_link_is_trusted_to_stop_node(const struct link *link);
 /* Logs an incoming link that closes before sending its proof. */
 void vxc_link_log_incomplete_handshake(const struct link *link, int code);
 
@@ -339,12 +340,13 @@ void vxc_link_log_incomplete_handshake(const struct link *link, int code);
 int vxc_cluster_check_membership(struct vxc_cluster *c, const struct peer_identity *identity,
                                  bool incoming, struct vxc_error *err);
 /* On the primary, proposes missing updates to the member table. Returns true if it proposed any. */
-bool vxc_cluster_record_members(struct vxc_cluster *c, uint64_t now_ms);
+bool vxc_cluster_update_member_table(struct vxc_cluster *c, uint64_t now_ms);
 /* Whether the member table records a different data directory for this node id. */
-bool vxc_cluster_has_lost_disk(struct vxc_cluster *c, const struct peer_identity *identity);
+bool vxc_cluster_peer_has_other_data_dir(struct vxc_cluster *c,
+                                         const struct peer_identity *identity);
 /* Whether this node has just started empty and alone, so that a cluster that lists it as a member
  * may still stop it. */
-bool vxc_cluster_is_alone(const struct vxc_cluster *c);
+bool vxc_cluster_is_provisional_single_node(const struct vxc_cluster *c);
 /* Records that this node may not participate, which stops it. The first reason is kept. */
 void vxc_cluster_set_refused(struct vxc_cluster *c, int code, const char *by, const char *text);
 /* Logs at most one line per peer and code every VXC_PEER_REFUSAL_LOG_MS. `peer` is NULL if
@@ -358,21 +360,21 @@ void vxc_cluster_log_refusal(struct vxc_cluster *c, struct peer *peer, enum vxc_
 void vxc_peer_identity_set_cluster_id(struct peer_identity *identity, struct vxc_slice id);
 /* VXC_EFOREIGN: the peer's cluster is not the one that this node has, is pinned to, or is already
  * connected to. */
-int vxc_cluster_check_id(const struct vxc_cluster *c, const struct peer_identity *identity,
-                         struct vxc_error *err);
+int vxc_cluster_check_peer_cluster_id(const struct vxc_cluster *c,
+                                      const struct peer_identity *identity, struct vxc_error *err);
 /* Handles a cluster id received on an open link. Closes the link if it is another cluster's. */
 void vxc_link_on_cluster_id(struct link *link, struct vxc_slice id);
 /* Once this node has a cluster id, sends it on the open links and checks their ids against it. */
-void vxc_cluster_share_id(struct vxc_cluster *c);
+void vxc_cluster_announce_cluster_id(struct vxc_cluster *c);
 
 /* Reports a conflict and returns VXC_ECONFLICT if the peer has this cluster's id, but not the data
  * directory that the cluster has recorded for it. */
-int vxc_cluster_check_history(struct vxc_cluster *c, const struct peer_identity *identity,
-                              struct vxc_error *err);
+int vxc_cluster_check_duplicate_restore(struct vxc_cluster *c, const struct peer_identity *identity,
+                                        struct vxc_error *err);
 /* Handles a peer's VXC_ECONFLICT refusal, which means that the two nodes come from different
  * restores of one cluster. */
-void vxc_cluster_on_history_refusal(struct vxc_cluster *c, const struct peer_identity *identity,
-                                    const char *text);
+void vxc_cluster_on_duplicate_restore_error(struct vxc_cluster *c,
+                                            const struct peer_identity *identity, const char *text);
 
 /* The configuration of entry 1; count 0 = not known. */
 const struct vxc_configuration *vxc_cluster_founders(struct vxc_cluster *c);
@@ -381,13 +383,13 @@ const struct vxc_configuration *vxc_cluster_founders(struct vxc_cluster *c);
 int vxc_cluster_check_founders(struct vxc_cluster *c, const struct peer_identity *identity,
                                struct vxc_slice founders, struct vxc_error *err);
 /* Handles an authenticated peer's refusal, and reports a conflict if the founders differ. */
-void vxc_cluster_on_founding_refusal(struct vxc_cluster *c, const struct peer_identity *identity,
-                                     int code, const char *text);
+void vxc_cluster_on_handshake_refusal(struct vxc_cluster *c, const struct peer_identity *identity,
+                                      int code, const char *text);
 /* Whether a message of this kind must be dropped because it could found a second cluster. */
-bool vxc_link_blocks_election(const struct link *link, uint16_t kind);
+bool vxc_link_must_drop_vote_message(const struct link *link, uint16_t kind);
 /* Whether this node is about to found a cluster without the peer. It never dials that peer, so it
  * would not learn of a refusal. */
-bool vxc_cluster_founds_without(struct vxc_cluster *c, uint64_t peer);
+bool vxc_cluster_is_founding_without_peer(struct vxc_cluster *c, uint64_t peer);
 
 /* Records that the peer has another cluster id or founder list. The record lasts
  * VXC_PEER_CONFLICT_MS. */
@@ -404,16 +406,16 @@ void vxc_cluster_clear_conflicts(struct vxc_cluster *c, uint64_t accepted_peer);
 /* On the primary, proposes the sites that members claim. Returns true if it proposed any. */
 bool vxc_cluster_record_sites(struct vxc_cluster *c, uint64_t now_ms);
 /* If a failover has removed the dialer, sends peer_fence, closes the link and returns true. */
-bool vxc_link_fence_dialer(struct link *link);
-void vxc_link_on_fence(struct link *link, struct vxc_slice payload);
+bool vxc_link_reject_if_removed_by_failover(struct link *link);
+void vxc_link_on_failover_removal(struct link *link, struct vxc_slice payload);
 /* Handles the epoch errors of vxc_replica_receive() and returns 0. Returns other codes
  * unchanged. */
-int vxc_link_on_other_epoch(struct link *link, int code);
+int vxc_link_handle_epoch_error(struct link *link, int code);
 
 /* ---- cluster_wan.c ---- */
 
 /* Updates the open links after a change of sites or roles. */
-void vxc_cluster_classify_links(struct vxc_cluster *c);
+void vxc_cluster_update_cross_site_links(struct vxc_cluster *c);
 /* How long TCP waits for an acknowledgment on this link. */
 uint32_t vxc_link_ack_timeout_ms(const struct link *link);
 

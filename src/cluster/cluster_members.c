@@ -63,7 +63,8 @@ static int check_member_table(struct vxc_cluster *c, const struct peer_identity 
     return check_run_id(identity, member.life, err);
 }
 
-bool vxc_cluster_has_lost_disk(struct vxc_cluster *c, const struct peer_identity *identity)
+bool vxc_cluster_peer_has_other_data_dir(struct vxc_cluster *c,
+                                         const struct peer_identity *identity)
 {
     struct vxc_member_view member;
 
@@ -71,15 +72,16 @@ bool vxc_cluster_has_lost_disk(struct vxc_cluster *c, const struct peer_identity
            member.incarnation != 0 && member.incarnation != identity->incarnation;
 }
 
-bool vxc_cluster_is_alone(const struct vxc_cluster *c)
+bool vxc_cluster_is_provisional_single_node(const struct vxc_cluster *c)
 {
     return vxc_cluster_now_ms(c) < c->alone_until_ms && c->member_count <= 1;
 }
 
 /* Checks the peer against its previous handshake and, on the primary, against its acknowledged log
  * index. */
-static int check_local_knowledge(struct vxc_cluster *c, const struct peer_identity *identity,
-                                 struct vxc_error *err)
+static int check_against_last_seen_state(struct vxc_cluster *c,
+                                         const struct peer_identity *identity,
+                                         struct vxc_error *err)
 {
     const struct peer *peer = vxc_cluster_peer(c, identity->id);
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
@@ -121,7 +123,7 @@ int vxc_cluster_check_membership(struct vxc_cluster *c, const struct peer_identi
     struct peer_identity checked = *identity;
     int rv;
 
-    if (!vxc_cluster_has_replica(c) && vxc_cluster_is_alone(c)) {
+    if (!vxc_cluster_has_replica(c) && vxc_cluster_is_provisional_single_node(c)) {
         return vxc_error_set(err, VXC_EBUSY, "node %" PRIu64 " is still starting", c->node_id);
     }
     if (!incoming) {
@@ -129,11 +131,11 @@ int vxc_cluster_check_membership(struct vxc_cluster *c, const struct peer_identi
         checked.last_index = UINT64_MAX;
     }
     rv = check_member_table(c, &checked, err);
-    rv = rv != 0 ? rv : check_local_knowledge(c, &checked, err);
+    rv = rv != 0 ? rv : check_against_last_seen_state(c, &checked, err);
     /* A peer with the cluster's id may be a member in a newer configuration, which this node may
      * need to receive from that very peer. A joining node accepts any peer. */
-    if (rv == 0 && incoming && !identity->cluster_id_matches && vxc_cluster_knows_members(c) &&
-        !vxc_cluster_has_member(c, identity->id)) {
+    if (rv == 0 && incoming && !identity->cluster_id_matches &&
+        vxc_cluster_config_includes_self(c) && !vxc_cluster_has_member(c, identity->id)) {
         rv = vxc_error_set(err, VXC_ENOTFOUND,
                            "node %" PRIu64 " is not a member yet: add it with vxc member add %s",
                            identity->id,
@@ -152,10 +154,10 @@ void vxc_cluster_set_refused(struct vxc_cluster *c, int code, const char *by, co
 }
 
 /* Returns the entry for `code`, or else resets and returns an unused or the oldest entry. */
-static struct refusal_log *find_refusal_log(struct refusal_log refusals[REFUSAL_CODES_MAX],
-                                            int code)
+static struct refusal_log_rate_limit *
+find_refusal_log(struct refusal_log_rate_limit refusals[REFUSAL_CODES_MAX], int code)
 {
-    struct refusal_log *oldest = &refusals[0];
+    struct refusal_log_rate_limit *oldest = &refusals[0];
 
     for (size_t i = 0; i < REFUSAL_CODES_MAX; i++) {
         if (refusals[i].code == code) {
@@ -165,14 +167,14 @@ static struct refusal_log *find_refusal_log(struct refusal_log refusals[REFUSAL_
             oldest = &refusals[i];
         }
     }
-    *oldest = (struct refusal_log){0};
+    *oldest = (struct refusal_log_rate_limit){0};
     return oldest;
 }
 
 void vxc_cluster_log_refusal(struct vxc_cluster *c, struct peer *peer, enum vxc_logged event,
                              int code, const char *address, const char *text)
 {
-    struct refusal_log *last =
+    struct refusal_log_rate_limit *last =
         find_refusal_log(peer != NULL ? peer->refusals : c->unknown_peer_refusals, code);
     uint64_t now_ms = vxc_cluster_now_ms(c);
 
@@ -183,7 +185,7 @@ void vxc_cluster_log_refusal(struct vxc_cluster *c, struct peer *peer, enum vxc_
     vxc_logger_event(
         c->logger, event, "peer=%" PRIu64 " address=%s code=%s kept_back=%" PRIu64 " reason=\"%s\"",
         peer != NULL ? peer->id : 0, address, vxc_error_name(code), last->suppressed, text);
-    *last = (struct refusal_log){.code = code, .logged_ms = now_ms};
+    *last = (struct refusal_log_rate_limit){.code = code, .logged_ms = now_ms};
 }
 
 /* ---- the member table ---- */
@@ -207,14 +209,14 @@ static const char *address_to_store(const struct vxc_cluster *c, const struct pe
     }
     /* DNS may be only temporarily down, so replace a stored host name only if the peer itself
      * advertises the IP address. */
-    return vxc_address_prefers_name(stored, peer->address) &&
+    return vxc_address_is_name_preferred_over_ip(stored, peer->address) &&
                    !vxc_address_is_same(advertised, peer->address)
                ? ""
                : peer->address;
 }
 
-static bool needs_update(struct vxc_cluster *c, const struct peer_identity *identity,
-                         const char *address)
+static bool member_row_needs_update(struct vxc_cluster *c, const struct peer_identity *identity,
+                                    const char *address)
 {
     struct vxc_member_view member;
 
@@ -252,7 +254,7 @@ static void match_address(void *data, const struct vxc_member_view *view)
 
 /* Addresses are unique, so clears the address of any other member that has it. Returns false if
  * that proposal fails. */
-static bool release_address(struct vxc_cluster *c, uint64_t id, const char *address)
+static bool clear_address_of_other_member(struct vxc_cluster *c, uint64_t id, const char *address)
 {
     struct address_search n = {.address = address, .id = id};
     struct vxc_command command = {.op = VXC_OP_MEMBER_SET, .name = vxc_slice_of_string("")};
@@ -264,7 +266,8 @@ static bool release_address(struct vxc_cluster *c, uint64_t id, const char *addr
     return n.found == 0 || vxc_replica_propose(c->replica, &command, NULL) == 0;
 }
 
-static bool record_member(struct vxc_cluster *c, struct peer *peer, uint64_t now_ms)
+static bool propose_member_row_if_outdated(struct vxc_cluster *c, struct peer *peer,
+                                           uint64_t now_ms)
 {
     struct vxc_command command = {.op = VXC_OP_MEMBER_SET};
     const char *address;
@@ -274,7 +277,7 @@ static bool record_member(struct vxc_cluster *c, struct peer *peer, uint64_t now
         return false;
     }
     address = address_to_store(c, peer);
-    if (!needs_update(c, &peer->identity, address)) {
+    if (!member_row_needs_update(c, &peer->identity, address)) {
         peer->record_due_ms = now_ms + RECORD_CHECK_MS;
         return false;
     }
@@ -287,11 +290,11 @@ static bool record_member(struct vxc_cluster *c, struct peer *peer, uint64_t now
     command.value = vxc_slice(run_id, sizeof run_id);
     /* Check again later, in case the proposal is refused or lost. */
     peer->record_due_ms = now_ms + RECORD_RETRY_MS;
-    return release_address(c, peer->identity.id, address) &&
+    return clear_address_of_other_member(c, peer->identity.id, address) &&
            vxc_replica_propose(c->replica, &command, NULL) == 0;
 }
 
-bool vxc_cluster_record_members(struct vxc_cluster *c, uint64_t now_ms)
+bool vxc_cluster_update_member_table(struct vxc_cluster *c, uint64_t now_ms)
 {
     bool proposed;
 
@@ -299,12 +302,12 @@ bool vxc_cluster_record_members(struct vxc_cluster *c, uint64_t now_ms)
     if (c->member_count < 2 || !vxc_cluster_has_replica(c) || !vxc_replica_is_ready(c->replica)) {
         return false;
     }
-    proposed = record_member(c, &c->self, now_ms);
+    proposed = propose_member_row_if_outdated(c, &c->self, now_ms);
     for (int i = 0; i < PEERS_MAX; i++) {
         struct peer *peer = &c->peers[i];
 
         if (peer->used && peer->identity.id != 0 && vxc_cluster_has_member(c, peer->id)) {
-            proposed = record_member(c, peer, now_ms) || proposed;
+            proposed = propose_member_row_if_outdated(c, peer, now_ms) || proposed;
         }
     }
     return proposed;

@@ -46,10 +46,10 @@ static int encode_append(uint16_t kind, const struct vxc_engine_message *m, stru
         (void)vxc_buffer_put_u16(out, e->type);
         (void)vxc_buffer_put_bytes(out, e->payload);
     }
-    return vxc_frame_finish_within(out, at, VXC_PEER_FRAME_SIZE_MAX);
+    return vxc_frame_finish_with_size_limit(out, at, VXC_PEER_FRAME_SIZE_MAX);
 }
 
-static void fill_engine(const struct vxc_engine_message *m, struct vxc_message *out)
+static void engine_message_to_wire(const struct vxc_engine_message *m, struct vxc_message *out)
 {
     switch (m->type) {
     case VXC_ENGINE_APPEND: /* see encode_append() */
@@ -91,7 +91,8 @@ static void fill_engine(const struct vxc_engine_message *m, struct vxc_message *
     }
 }
 
-static void fill_report(const struct vxc_peer_report *report, struct vxc_message *out)
+static void health_report_to_wire(const struct vxc_peer_health_report *report,
+                                  struct vxc_message *out)
 {
     static const uint8_t padding[VXC_PEER_PADDING_SIZE];
 
@@ -122,7 +123,7 @@ int vxc_peer_message_encode(const struct vxc_peer_message *message, struct vxc_b
     memset(&m, 0, sizeof m);
     switch (message->type) {
     case VXC_PEER_ENGINE:
-        fill_engine(&message->engine, &m);
+        engine_message_to_wire(&message->engine, &m);
         break;
     case VXC_PEER_PROBE:
         m.kind = VXC_KIND_PEER_PROBE;
@@ -144,7 +145,7 @@ int vxc_peer_message_encode(const struct vxc_peer_message *message, struct vxc_b
         m.peer_lack.code = message->lack.code;
         break;
     case VXC_PEER_REPORT:
-        fill_report(&message->report, &m);
+        health_report_to_wire(&message->report, &m);
         break;
     case VXC_PEER_DISK_FULL:
         m.kind = VXC_KIND_PEER_DISK_FULL;
@@ -212,7 +213,7 @@ static enum vxc_impairment decode_impairment(uint8_t number)
 static void decode_report(const struct vxc_msg_peer_report *m, struct vxc_peer_message *out)
 {
     out->type = VXC_PEER_REPORT;
-    out->report = (struct vxc_peer_report){
+    out->report = (struct vxc_peer_health_report){
         .term = m->term,
         .impairment = decode_impairment(m->impairment),
         .resigned_for = decode_impairment(m->resigned_for),

@@ -6,7 +6,8 @@ static uint64_t value_or_max(vxc_field_OPT_U64 optional)
     return optional.present ? optional.number : UINT64_MAX;
 }
 
-static void fill_survey_result(const struct vxc_peer_survey_result *r, struct vxc_message *out)
+static void failover_poll_result_to_wire(const struct vxc_peer_failover_poll_result *r,
+                                         struct vxc_message *out)
 {
     out->kind = VXC_KIND_PEER_SURVEY_RESULT;
     out->peer_survey_result = (struct vxc_msg_peer_survey_result){
@@ -24,9 +25,9 @@ static void fill_survey_result(const struct vxc_peer_survey_result *r, struct vx
 
 int vxc_site_message_encode(const struct vxc_peer_message *message, struct vxc_buffer *out)
 {
-    const struct vxc_peer_lag *lag = &message->lag;
+    const struct vxc_peer_lag_request *lag = &message->lag;
     const struct vxc_peer_lag_result *result = &message->lag_result;
-    const struct vxc_peer_survey *survey = &message->survey;
+    const struct vxc_peer_failover_poll *survey = &message->failover_poll;
     const struct vxc_peer_failover *failover = &message->failover;
     uint8_t voters[VXC_CONFIGURATION_MEMBERS_MAX * 4];
     struct vxc_message m = {0};
@@ -51,15 +52,15 @@ int vxc_site_message_encode(const struct vxc_peer_message *message, struct vxc_b
             .commit_index = result->commit_index,
             .retain_index = result->retain_index,
         };
-    } else if (message->type == VXC_PEER_SURVEY) {
+    } else if (message->type == VXC_PEER_FAILOVER_POLL) {
         m.kind = VXC_KIND_PEER_SURVEY;
         m.peer_survey = (struct vxc_msg_peer_survey){
             .attempt = survey->attempt,
             .promise_term = survey->promise_term,
             .dry_run = survey->dry_run,
         };
-    } else if (message->type == VXC_PEER_SURVEY_RESULT) {
-        fill_survey_result(&message->survey_result, &m);
+    } else if (message->type == VXC_PEER_FAILOVER_POLL_RESULT) {
+        failover_poll_result_to_wire(&message->failover_poll_result, &m);
     } else if (message->type == VXC_PEER_LOG_WANT) {
         m.kind = VXC_KIND_PEER_LOG_WANT;
         m.peer_log_want.prev_index = message->log_want.prev_index;
@@ -105,7 +106,7 @@ int vxc_site_message_decode(const struct vxc_message *m, struct vxc_peer_message
     switch (m->kind) {
     case VXC_KIND_PEER_LAG:
         out->type = VXC_PEER_LAG;
-        out->lag = (struct vxc_peer_lag){
+        out->lag = (struct vxc_peer_lag_request){
             .term = lag->term,
             .nonce = lag->nonce,
             .asked_ms = lag->asked_ms,
@@ -126,8 +127,8 @@ int vxc_site_message_decode(const struct vxc_message *m, struct vxc_peer_message
         };
         return 0;
     case VXC_KIND_PEER_SURVEY:
-        out->type = VXC_PEER_SURVEY;
-        out->survey = (struct vxc_peer_survey){
+        out->type = VXC_PEER_FAILOVER_POLL;
+        out->failover_poll = (struct vxc_peer_failover_poll){
             .attempt = survey->attempt,
             .promise_term = survey->promise_term,
             .dry_run = survey->dry_run,
@@ -135,8 +136,8 @@ int vxc_site_message_decode(const struct vxc_message *m, struct vxc_peer_message
         return survey->promise_term == 0 || vxc_term_epoch(survey->promise_term) > 1 ? 0
                                                                                      : VXC_EPROTO;
     case VXC_KIND_PEER_SURVEY_RESULT:
-        out->type = VXC_PEER_SURVEY_RESULT;
-        out->survey_result = (struct vxc_peer_survey_result){
+        out->type = VXC_PEER_FAILOVER_POLL_RESULT;
+        out->failover_poll_result = (struct vxc_peer_failover_poll_result){
             .attempt = r->attempt,
             .term = r->term,
             .coordinator = r->coordinator,

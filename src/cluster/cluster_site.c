@@ -38,7 +38,7 @@ const char *vxc_cluster_site(const struct vxc_cluster *c, uint64_t id)
                : recorded;
 }
 
-uint8_t vxc_cluster_version_of(const struct vxc_cluster *c, uint64_t id)
+uint8_t vxc_cluster_member_protocol_version(const struct vxc_cluster *c, uint64_t id)
 {
     const struct peer *peer = find_peer(c, id);
 
@@ -69,7 +69,7 @@ bool vxc_cluster_record_sites(struct vxc_cluster *c, uint64_t now_ms)
     return proposed;
 }
 
-bool vxc_link_fence_dialer(struct link *link)
+bool vxc_link_reject_if_removed_by_failover(struct link *link)
 {
     struct vxc_cluster *c = link->cluster;
     const struct vxc_failover *f =
@@ -111,12 +111,12 @@ static bool contains_id(struct vxc_slice ids, uint64_t id)
     return false;
 }
 
-void vxc_link_on_fence(struct link *link, struct vxc_slice payload)
+void vxc_link_on_failover_removal(struct link *link, struct vxc_slice payload)
 {
     struct vxc_cluster *c = link->cluster;
     struct vxc_message m;
 
-    if (c->refused.code != 0 || !vxc_link_may_stop_node(link) ||
+    if (c->refused.code != 0 || !vxc_link_is_trusted_to_stop_node(link) ||
         vxc_message_decode(VXC_KIND_PEER_FENCE, payload, &m) != 0 ||
         !contains_id(m.peer_fence.removed, c->node_id) ||
         !vxc_site_name_is_valid(m.peer_fence.site)) {
@@ -124,13 +124,13 @@ void vxc_link_on_fence(struct link *link, struct vxc_slice payload)
     }
     /* Two failovers can remove each other's site. Stopping both would leave no cluster. */
     if (vxc_cluster_has_replica(c) && vxc_fsm_epoch(c->fsm) >= m.peer_fence.epoch) {
-        (void)vxc_link_on_other_epoch(link, VXC_ECONFLICT);
+        (void)vxc_link_handle_epoch_error(link, VXC_ECONFLICT);
         return;
     }
-    c->fence = (struct vxc_fence){
+    c->fence = (struct vxc_failover_removal){
         .epoch = m.peer_fence.epoch, .index = m.peer_fence.index, .term = m.peer_fence.term};
-    vxc_site_copy(c->fence.site, m.peer_fence.site);
-    (void)vxc_fence_explain(&c->fence, &c->refused);
+    vxc_site_name_copy(c->fence.site, m.peer_fence.site);
+    (void)vxc_failover_removal_to_error(&c->fence, &c->refused);
     for (int i = 0; i < PEERS_MAX; i++) {
         struct link *out = c->peers[i].used ? c->peers[i].out : NULL;
 
@@ -141,7 +141,7 @@ void vxc_link_on_fence(struct link *link, struct vxc_slice payload)
     }
 }
 
-int vxc_link_on_other_epoch(struct link *link, int code)
+int vxc_link_handle_epoch_error(struct link *link, int code)
 {
     struct vxc_cluster *c = link->cluster;
     char text[VXC_ERROR_TEXT_MAX];
@@ -154,7 +154,7 @@ int vxc_link_on_other_epoch(struct link *link, int code)
             "one side and stop the other (docs/operators/sites.md, 'What is not guaranteed')",
             link->peer->id, vxc_cluster_site(c, link->peer->id));
         vxc_cluster_report_conflict(c, link->peer->id, text);
-    } else if (code == VXC_EFOREIGN && vxc_link_may_stop_node(link)) {
+    } else if (code == VXC_EFOREIGN && vxc_link_is_trusted_to_stop_node(link)) {
         vxc_cluster_set_refused(
             c, code, vxc_conn_address(link->conn),
             "another site is active in a newer epoch, and this voter may have writes that it "
@@ -163,12 +163,12 @@ int vxc_link_on_other_epoch(struct link *link, int code)
     return code == VXC_ECONFLICT || code == VXC_EFOREIGN ? 0 : code;
 }
 
-const struct vxc_fence *vxc_cluster_fence(const struct vxc_cluster *c)
+const struct vxc_failover_removal *vxc_cluster_failover_removal(const struct vxc_cluster *c)
 {
     return c->fence.epoch != 0 ? &c->fence : NULL;
 }
 
-int vxc_fence_explain(const struct vxc_fence *fence, struct vxc_error *err)
+int vxc_failover_removal_to_error(const struct vxc_failover_removal *fence, struct vxc_error *err)
 {
     return vxc_error_set(
         err, VXC_EFOREIGN,

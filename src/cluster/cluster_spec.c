@@ -28,14 +28,15 @@ static_assert(VXC_MEMBERS_MAX >= 2 * VXC_CONFIGURATION_MEMBERS_MAX,
 enum { HOST_SIZE_MAX = 253 }; /* bytes; the longest DNS name */
 
 /* One item of a comma-separated list. */
-struct item {
+struct address_list_item {
     const char *text;
     size_t size;
     uint32_t position; /* 1-based */
     bool port_is_optional;
 };
 
-static int invalid_item(const struct item *item, const char *what, struct vxc_error *err)
+static int invalid_item_error(const struct address_list_item *item, const char *what,
+                              struct vxc_error *err)
 {
     return vxc_error_set(err, VXC_EINVAL, "item %" PRIu32 ", \"%.*s%s\": %s", item->position,
                          item->size < QUOTED_CHARS_MAX ? (int)item->size : QUOTED_CHARS_MAX,
@@ -142,7 +143,7 @@ static bool is_host(const char *host, size_t size)
 
 /* ---- list items ---- */
 
-static int read_address(const struct item *item, const char *text, size_t size,
+static int read_address(const struct address_list_item *item, const char *text, size_t size,
                         struct vxc_cluster_address *member, struct vxc_error *err)
 {
     const char *colon = memrchr(text, ':', size);
@@ -150,22 +151,22 @@ static int read_address(const struct item *item, const char *text, size_t size,
     uint64_t port;
 
     if (memmem(text, size, "://", 3) != NULL) {
-        return invalid_item(item, "expected HOST:PORT, not a URL", err);
+        return invalid_item_error(item, "expected HOST:PORT, not a URL", err);
     }
     if (colon == NULL && item->port_is_optional) {
-        return invalid_item(item, "invalid host; expected a host name or IP address", err);
+        return invalid_item_error(item, "invalid host; expected a host name or IP address", err);
     }
     if (colon == NULL || text[size - 1] == ']') {
-        return invalid_item(item, "missing port; expected HOST:PORT", err);
+        return invalid_item_error(item, "missing port; expected HOST:PORT", err);
     }
     if (!read_number(colon + 1, size - host_size - 1, UINT16_MAX, &port)) {
-        return invalid_item(item, "the port must be a number from 1 to 65535", err);
+        return invalid_item_error(item, "the port must be a number from 1 to 65535", err);
     }
     if (host_size > 0 && text[0] != '[' && memchr(text, ':', host_size) != NULL) {
-        return invalid_item(item, "an IPv6 address requires brackets, as in [::1]:7400", err);
+        return invalid_item_error(item, "an IPv6 address requires brackets, as in [::1]:7400", err);
     }
     if (!is_host(text, host_size)) {
-        return invalid_item(
+        return invalid_item_error(
             item, "invalid host; expected a host name or IP address that other nodes can reach",
             err);
     }
@@ -174,17 +175,18 @@ static int read_address(const struct item *item, const char *text, size_t size,
     return 0;
 }
 
-static int read_id(const struct item *item, size_t size, uint64_t *id, struct vxc_error *err)
+static int read_id(const struct address_list_item *item, size_t size, uint64_t *id,
+                   struct vxc_error *err)
 {
     if (!read_number(item->text, size, UINT32_MAX, id)) {
-        return invalid_item(item, "the id must be a number from 1 to 4294967295", err);
+        return invalid_item_error(item, "the id must be a number from 1 to 4294967295", err);
     }
     return 0;
 }
 
 /* Parses "ID=HOST:PORT", or "HOST:PORT" if `with_id` is false. */
-static int read_item(const struct item *item, bool with_id, struct vxc_cluster_address *member,
-                     struct vxc_error *err)
+static int read_item(const struct address_list_item *item, bool with_id,
+                     struct vxc_cluster_address *member, struct vxc_error *err)
 {
     const char *equals = memchr(item->text, '=', item->size);
     size_t id_size = equals == NULL ? 0 : (size_t)(equals - item->text);
@@ -196,24 +198,25 @@ static int read_item(const struct item *item, bool with_id, struct vxc_cluster_a
     }
     if (!with_id) {
         return equals == NULL ? read_address(item, item->text, item->size, member, err)
-                              : invalid_item(item, "expected HOST:PORT, without an id", err);
+                              : invalid_item_error(item, "expected HOST:PORT, without an id", err);
     }
     if (equals == NULL || id_size + 1 == item->size) {
-        return invalid_item(item, "expected ID=HOST:PORT", err);
+        return invalid_item_error(item, "expected ID=HOST:PORT", err);
     }
     rv = read_id(item, id_size, &member->id, err);
     return rv != 0 ? rv : read_address(item, equals + 1, item->size - id_size - 1, member, err);
 }
 
-static int check_unique(const struct item *item, const struct vxc_cluster_spec *spec,
+static int check_unique(const struct address_list_item *item,
+                        const struct vxc_cluster_address_list *spec,
                         const struct vxc_cluster_address *member, struct vxc_error *err)
 {
     for (uint32_t i = 0; i < spec->count; i++) {
         if (member->id != 0 && spec->members[i].id == member->id) {
-            return invalid_item(item, "duplicate id", err);
+            return invalid_item_error(item, "duplicate id", err);
         }
         if (strcasecmp(spec->members[i].address, member->address) == 0) {
-            return invalid_item(item, "duplicate address", err);
+            return invalid_item_error(item, "duplicate address", err);
         }
     }
     return 0;
@@ -221,10 +224,10 @@ static int check_unique(const struct item *item, const struct vxc_cluster_spec *
 
 /* If default_port is 0, every item needs a port. */
 static int parse(const char *text, bool with_id, uint16_t default_port,
-                 struct vxc_cluster_spec *spec, struct vxc_error *err)
+                 struct vxc_cluster_address_list *spec, struct vxc_error *err)
 {
-    struct vxc_cluster_spec parsed = {0};
-    struct item item = {.port_is_optional = default_port != 0};
+    struct vxc_cluster_address_list parsed = {0};
+    struct address_list_item item = {.port_is_optional = default_port != 0};
 
     while (vxc_text_list_next(&text, &item.text, &item.size)) {
         struct vxc_cluster_address member;
@@ -232,7 +235,7 @@ static int parse(const char *text, bool with_id, uint16_t default_port,
 
         item.position = parsed.count + 1;
         if (parsed.count == VXC_CONFIGURATION_MEMBERS_MAX) {
-            return invalid_item(&item, "a cluster can have at most 16 members", err);
+            return invalid_item_error(&item, "a cluster can have at most 16 members", err);
         }
         if (default_port != 0 && is_host(item.text, item.size)) {
             member.id = 0;
@@ -252,19 +255,20 @@ static int parse(const char *text, bool with_id, uint16_t default_port,
     return 0;
 }
 
-int vxc_cluster_parse_initial(const char *text, struct vxc_cluster_spec *spec,
+int vxc_cluster_parse_initial(const char *text, struct vxc_cluster_address_list *spec,
                               struct vxc_error *err)
 {
     return parse(text, true, 0, spec, err);
 }
 
-int vxc_cluster_parse_join(const char *text, struct vxc_cluster_spec *spec, struct vxc_error *err)
+int vxc_cluster_parse_join(const char *text, struct vxc_cluster_address_list *spec,
+                           struct vxc_error *err)
 {
     return parse(text, false, 0, spec, err);
 }
 
-int vxc_cluster_parse_discover(const char *text, uint16_t port, struct vxc_cluster_spec *spec,
-                               struct vxc_error *err)
+int vxc_cluster_parse_discover(const char *text, uint16_t port,
+                               struct vxc_cluster_address_list *spec, struct vxc_error *err)
 {
     return parse(text, false, port, spec, err);
 }
@@ -370,7 +374,7 @@ bool vxc_member_ids_equal(const struct vxc_configuration *a, const struct vxc_co
     return a->count == b->count;
 }
 
-const char *vxc_cluster_spec_address(const struct vxc_cluster_spec *spec, uint64_t id)
+const char *vxc_cluster_address_list_find(const struct vxc_cluster_address_list *spec, uint64_t id)
 {
     for (uint32_t i = 0; i < spec->count; i++) {
         if (spec->members[i].id == id) {

@@ -20,13 +20,15 @@ bool vxc_cluster_has_secret(const struct vxc_cluster *c)
 
 /* Whether the certificate is missing or from an unknown CA, rather than just not a node
  * certificate. */
-static bool is_untrusted(const struct vxc_tls_stream *tls, const char *problem)
+static bool has_untrusted_certificate(const struct vxc_tls_stream *tls, const char *problem)
 {
-    return !vxc_tls_stream_has_peer(tls) || strcmp(problem, vxc_tls_stream_problem(tls)) == 0;
+    return !vxc_tls_stream_has_peer_certificate(tls) ||
+           strcmp(problem, vxc_tls_stream_certificate_error(tls)) == 0;
 }
 
-int vxc_conn_check_secretless(const struct vxc_conn *conn, bool outgoing, bool refuses_anonymous,
-                              bool *is_anonymous, struct vxc_error *err)
+int vxc_conn_check_peer_without_secret(const struct vxc_conn *conn, bool outgoing,
+                                       bool refuses_anonymous, bool *is_anonymous,
+                                       struct vxc_error *err)
 {
     const struct vxc_tls_stream *tls = vxc_conn_tls(conn);
     const char *problem;
@@ -37,8 +39,9 @@ int vxc_conn_check_secretless(const struct vxc_conn *conn, bool outgoing, bool r
                              "a node without a secret accepts peers only on loopback: give all "
                              "nodes the same --secret-file");
     }
-    problem = tls == NULL ? "it does not use TLS" : vxc_tls_stream_node_problem(tls);
-    if (problem != NULL && (refuses_anonymous || (tls != NULL && is_untrusted(tls, problem)))) {
+    problem = tls == NULL ? "it does not use TLS" : vxc_tls_stream_node_certificate_error(tls);
+    if (problem != NULL &&
+        (refuses_anonymous || (tls != NULL && has_untrusted_certificate(tls, problem)))) {
         return vxc_error_set(
             err, VXC_ESECRET,
             "the peer is not authenticated (%.300s): give all nodes the same "
@@ -53,12 +56,12 @@ int vxc_link_check_trust(struct link *link, struct vxc_error *err)
 {
     return vxc_cluster_has_secret(link->cluster)
                ? 0
-               : vxc_conn_check_secretless(link->conn, link->outgoing,
-                                           link->cluster->refuses_anonymous,
-                                           &link->other.is_anonymous, err);
+               : vxc_conn_check_peer_without_secret(link->conn, link->outgoing,
+                                                    link->cluster->refuses_anonymous,
+                                                    &link->other.is_anonymous, err);
 }
 
-bool vxc_link_may_stop_node(const struct link *link)
+bool vxc_link_is_trusted_to_stop_node(const struct link *link)
 {
     /* proof_accepted implies that the cluster ids are equal if both sides have one. */
     return link->proof_accepted && (!link->other.is_anonymous || link->other.has_cluster_id ||
@@ -73,7 +76,7 @@ void vxc_link_log_incomplete_handshake(const struct link *link, int code)
         return;
     }
     if (code == VXC_ECLOSED && vxc_cluster_peer(c, link->other.id) != NULL &&
-        vxc_cluster_check_id(c, &link->other, NULL) == 0) {
+        vxc_cluster_check_peer_cluster_id(c, &link->other, NULL) == 0) {
         return; /* a known peer hung up; our outgoing link logs the cause */
     }
     vxc_cluster_log_refusal(c, NULL, VXC_LOGGED_PEER_REFUSED, code, vxc_conn_address(link->conn),

@@ -6,7 +6,7 @@
 
 bool vxc_cluster_is_remote(const struct vxc_cluster *c, uint64_t id)
 {
-    return vxc_cluster_version_of(c, id) >= VXC_PEER_VERSION_SITES &&
+    return vxc_cluster_member_protocol_version(c, id) >= VXC_PEER_VERSION_SITES &&
            strcmp(vxc_cluster_site(c, id), vxc_cluster_site(c, c->node_id)) != 0;
 }
 
@@ -26,7 +26,7 @@ uint32_t vxc_link_ack_timeout_ms(const struct link *link)
                                  link->is_asynchronous ? VXC_REMOTE_ACK_TIMEOUT_MS : 0);
 }
 
-void vxc_cluster_classify_links(struct vxc_cluster *c)
+void vxc_cluster_update_cross_site_links(struct vxc_cluster *c)
 {
     for (struct link *link = c->links; link != NULL; link = link->next) {
         const bool was_asynchronous = link->is_asynchronous;
@@ -44,8 +44,9 @@ void vxc_cluster_classify_links(struct vxc_cluster *c)
     }
 }
 
-uint32_t vxc_cluster_neighbors(const struct vxc_cluster *c,
-                               uint64_t ids[VXC_CONFIGURATION_MEMBERS_MAX], bool *is_complete)
+uint32_t vxc_cluster_list_peers_in_own_site(const struct vxc_cluster *c,
+                                            uint64_t ids[VXC_CONFIGURATION_MEMBERS_MAX],
+                                            bool *is_complete)
 {
     const char *own = vxc_cluster_site(c, c->node_id);
     uint32_t count = 0;
@@ -69,7 +70,7 @@ uint32_t vxc_cluster_neighbors(const struct vxc_cluster *c,
     return count;
 }
 
-bool vxc_cluster_is_receiving(struct vxc_cluster *c, uint64_t id)
+bool vxc_cluster_has_partial_frame_from(struct vxc_cluster *c, uint64_t id)
 {
     const struct peer *peer = vxc_cluster_peer(c, id);
 

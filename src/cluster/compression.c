@@ -34,7 +34,7 @@ void vxc_append_compress(struct vxc_buffer *out, size_t at, struct vxc_buffer *s
     (void)vxc_frame_begin(out, VXC_FRAME_EVENT, VXC_KIND_PEER_APPEND_LZ4, 0);
     (void)vxc_buffer_put_u32(out, (uint32_t)raw_size);
     (void)vxc_buffer_put_bytes(out, vxc_slice(scratch->data, (size_t)size));
-    (void)vxc_frame_finish_within(out, at, VXC_PEER_FRAME_SIZE_MAX);
+    (void)vxc_frame_finish_with_size_limit(out, at, VXC_PEER_FRAME_SIZE_MAX);
 }
 
 int vxc_append_decompress(struct vxc_slice payload, struct vxc_buffer *raw)

@@ -17,7 +17,7 @@ static bool begin_handshake(struct link *link)
 
     _Static_assert(VXC_BINDING_SIZE == (int)VXC_TLS_BINDING_SIZE, "a proof has all of it");
     link->deadline_ms = vxc_cluster_now_ms(link->cluster) + VXC_PEER_HANDSHAKE_MS;
-    return tls == NULL || vxc_tls_stream_binding(tls, link->transcript.binding);
+    return tls == NULL || vxc_tls_stream_channel_binding(tls, link->transcript.binding);
 }
 
 /* Detaches the link from its peer, schedules a redial if it was outgoing, and reports the
@@ -238,7 +238,7 @@ static void on_peer_reached(struct link *link, struct peer *peer)
     vxc_link_send_members(link);
 }
 
-void vxc_link_opened(struct link *link)
+void vxc_link_on_handshake_complete(struct link *link)
 {
     struct vxc_cluster *c = link->cluster;
     struct peer *peer = link->outgoing ? link->peer : vxc_cluster_peer(c, link->other.id);
@@ -260,7 +260,7 @@ void vxc_link_opened(struct link *link)
     link->state = LINK_OPEN;
     link->opened_ms = vxc_cluster_now_ms(link->cluster);
     link->hooks.frame_size_max = VXC_PEER_FRAME_SIZE_MAX;
-    link->hooks.allows_slow_link = true; /* see vxc_link_check_progress() */
+    link->hooks.allows_slow_link = true; /* see vxc_link_close_if_peer_not_reading() */
     link->deadline_ms = UINT64_MAX;
     link->progress_ms = vxc_cluster_now_ms(c);
     store_peer_identity(peer, link);
@@ -275,7 +275,7 @@ void vxc_link_opened(struct link *link)
                      link->other.run_id >> 32, link->other.version);
     if (link->outgoing) {
         vxc_conn_use_bbr_if_distant(link->conn);
-        vxc_cluster_classify_links(c);
+        vxc_cluster_update_cross_site_links(c);
         peer->delay_ms = 0;
         if (vxc_cluster_has_replica(c)) {
             vxc_replica_on_disconnect(c->replica, peer->id);

@@ -82,7 +82,7 @@ void vxc_peer_redial_if_stalled(struct peer *peer, int code)
     peer->dial_ms = 0;
 }
 
-static void record_activity(struct link *link)
+static void record_received_data(struct link *link)
 {
     const uint64_t now_ms = vxc_cluster_now_ms(link->cluster);
     const uint64_t before_ms = link->received_ms;
@@ -93,15 +93,15 @@ static void record_activity(struct link *link)
     }
 }
 
-static void shrink(struct vxc_buffer *scratch)
+static void free_buffer_if_oversized(struct vxc_buffer *scratch)
 {
     if (scratch->capacity > 4 * VXC_ENTRY_SIZE_TARGET) {
         vxc_buffer_free(scratch);
     }
 }
 
-static int decode(struct link *link, const struct vxc_frame *frame,
-                  struct vxc_peer_message *message)
+static int decode_peer_frame(struct link *link, const struct vxc_frame *frame,
+                             struct vxc_peer_message *message)
 {
     struct vxc_cluster *c = link->cluster;
     int rv;
@@ -110,7 +110,7 @@ static int decode(struct link *link, const struct vxc_frame *frame,
         return vxc_peer_message_decode(frame->kind, frame->payload, link->peer->id, c->entries,
                                        message);
     }
-    shrink(&c->decompressed);
+    free_buffer_if_oversized(&c->decompressed);
     rv = vxc_append_decompress(frame->payload, &c->decompressed);
     return rv != 0
                ? rv
@@ -129,19 +129,20 @@ static void on_peer_message(struct link *link, const struct vxc_frame *frame)
         return;
     }
     if (frame->kind == VXC_KIND_PEER_FENCE) {
-        vxc_link_on_fence(link, frame->payload);
+        vxc_link_on_failover_removal(link, frame->payload);
         return;
     }
     if (dispatch_snapshot_message(link, frame) || link->state != LINK_OPEN) {
         return;
     }
-    rv = decode(link, frame, &message);
+    rv = decode_peer_frame(link, frame, &message);
     if (rv == VXC_EKIND && frame->kind > VXC_KIND_PEER_WELCOME &&
         frame->kind <= VXC_KIND_PEER_LAST) {
         return; /* from a later release; safe to ignore, since any message may be lost */
     }
-    if (rv == 0 && vxc_cluster_has_replica(c) && !vxc_link_blocks_election(link, frame->kind)) {
-        rv = vxc_link_on_other_epoch(link, vxc_replica_receive(c->replica, &message));
+    if (rv == 0 && vxc_cluster_has_replica(c) &&
+        !vxc_link_must_drop_vote_message(link, frame->kind)) {
+        rv = vxc_link_handle_epoch_error(link, vxc_replica_receive(c->replica, &message));
     }
     if (rv != 0 && link->state == LINK_OPEN) {
         char reason[96];
@@ -165,7 +166,7 @@ void vxc_link_on_frame(void *data, struct vxc_conn *conn, const struct vxc_frame
     if (link->state != LINK_OPEN) {
         vxc_link_on_handshake(link, frame);
     } else if (!link->outgoing) {
-        record_activity(link);
+        record_received_data(link);
         on_peer_message(link, frame);
     } else if (link->other.version >= URGENT_VERSION &&
                (frame->kind == VXC_KIND_PEER_PROBE || frame->kind == VXC_KIND_PEER_TIMEOUT_NOW)) {
@@ -181,7 +182,7 @@ void vxc_link_on_partial_frame(void *data, struct vxc_conn *conn)
 
     (void)conn;
     if (link->state == LINK_OPEN && !link->outgoing && vxc_cluster_has_replica(link->cluster)) {
-        record_activity(link);
+        record_received_data(link);
         vxc_replica_on_partial_message(link->cluster->replica, link->peer->id);
     }
 }
@@ -200,7 +201,7 @@ static void compress_append(struct vxc_cluster *c, struct vxc_buffer *out, size_
     c->wan.append_raw_bytes_total += out->size - at;
     vxc_append_compress(out, at, &c->compressed);
     c->wan.append_sent_bytes_total += out->size - at;
-    shrink(&c->compressed);
+    free_buffer_if_oversized(&c->compressed);
 }
 
 static int send_peer_message(struct link *link, const struct vxc_peer_message *message)
@@ -224,7 +225,7 @@ static int send_peer_message(struct link *link, const struct vxc_peer_message *m
     return rv;
 }
 
-void vxc_link_pump(struct link *link)
+void vxc_link_send_queued_messages(struct link *link)
 {
     struct vxc_cluster *c = link->cluster;
     struct vxc_peer_message message;
@@ -255,13 +256,13 @@ void vxc_link_send_urgent(struct link *link)
     }
 }
 
-void vxc_link_check_progress(struct link *link, uint64_t now_ms)
+void vxc_link_close_if_peer_not_reading(struct link *link, uint64_t now_ms)
 {
     const uint64_t silence_ms =
         link->is_asynchronous ? vxc_link_ack_timeout_ms(link) : VXC_PEER_SILENCE_MS;
     uint64_t acked;
 
-    vxc_conn_avoid_bbr_pause(link->conn);
+    vxc_conn_skip_bbr_probe_rtt(link->conn);
     if (vxc_conn_outbound_bytes(link->conn) == 0) {
         link->progress_ms = now_ms;
         return;

@@ -64,7 +64,7 @@ static void load_addresses(struct vxc_cluster *c, struct peer *peer)
 {
     struct vxc_member_view member;
     char stored[VXC_ADDRESS_TEXT_MAX] = "";
-    const char *listed = peer->id != 0 ? vxc_cluster_spec_address(&c->spec, peer->id) : NULL;
+    const char *listed = peer->id != 0 ? vxc_cluster_address_list_find(&c->spec, peer->id) : NULL;
     const char *cached;
 
     if (peer->id != 0 && vxc_cluster_read_member(c, peer->id, &member) && !member.is_removed) {
@@ -73,12 +73,12 @@ static void load_addresses(struct vxc_cluster *c, struct peer *peer)
     vxc_peer_set_address(peer, ADDRESS_STORED, stored);
     vxc_peer_set_address(peer, ADDRESS_LISTED, listed != NULL ? listed : "");
     if (peer->id != 0 && peer->addresses[ADDRESS_CACHED].address[0] == '\0' &&
-        (cached = vxc_cluster_spec_address(&c->cached_addresses, peer->id)) != NULL) {
+        (cached = vxc_cluster_address_list_find(&c->cached_addresses, peer->id)) != NULL) {
         vxc_peer_set_address(peer, ADDRESS_CACHED, cached);
     }
 }
 
-bool vxc_cluster_knows_members(const struct vxc_cluster *c)
+bool vxc_cluster_config_includes_self(const struct vxc_cluster *c)
 {
     return vxc_cluster_has_member(c, c->node_id);
 }
@@ -93,7 +93,7 @@ static bool is_removed(struct vxc_cluster *c, uint64_t id)
 void vxc_cluster_refresh_peers(struct vxc_cluster *c)
 {
     c->member_count = vxc_cluster_members(c, c->members);
-    for (int i = 0; vxc_cluster_knows_members(c) && i < PEERS_MAX; i++) {
+    for (int i = 0; vxc_cluster_config_includes_self(c) && i < PEERS_MAX; i++) {
         struct peer *peer = &c->peers[i];
 
         if (peer->used && !vxc_cluster_has_member(c, peer->id) &&

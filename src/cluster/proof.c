@@ -48,7 +48,7 @@ static int find_proof(uint16_t kind, struct vxc_slice payload, struct vxc_slice 
     }
 }
 
-int vxc_transcript_add(struct vxc_transcript *t, uint16_t kind, struct vxc_slice payload)
+int vxc_transcript_add(struct vxc_handshake_transcript *t, uint16_t kind, struct vxc_slice payload)
 {
     struct vxc_slice proof;
     size_t at;
@@ -72,8 +72,8 @@ int vxc_transcript_add(struct vxc_transcript *t, uint16_t kind, struct vxc_slice
 }
 
 /* Builds the input of the HMAC. VXC_ENOMEM. */
-static int build_hmac_input(const struct vxc_transcript *t, enum vxc_prover prover,
-                            struct vxc_buffer *out)
+static int build_hmac_input(const struct vxc_handshake_transcript *t,
+                            enum vxc_handshake_role prover, struct vxc_buffer *out)
 {
     const char *label = t->version == 1 ? LABELS_V1[prover] : LABELS_V2[prover];
     int rv = vxc_buffer_append(out, label, strlen(label) + 1);
@@ -87,8 +87,9 @@ static int build_hmac_input(const struct vxc_transcript *t, enum vxc_prover prov
     return rv != 0 ? rv : vxc_buffer_append(out, t->bytes.data, t->bytes.size);
 }
 
-int vxc_transcript_prove(const struct vxc_transcript *t, enum vxc_prover prover,
-                         struct vxc_slice secret, uint8_t proof[VXC_PROOF_SIZE])
+int vxc_transcript_compute_proof(const struct vxc_handshake_transcript *t,
+                                 enum vxc_handshake_role prover, struct vxc_slice secret,
+                                 uint8_t proof[VXC_PROOF_SIZE])
 {
     struct vxc_buffer input = {0};
     unsigned size = 0;
@@ -103,9 +104,9 @@ int vxc_transcript_prove(const struct vxc_transcript *t, enum vxc_prover prover,
     return rv;
 }
 
-int vxc_transcript_sign(struct vxc_transcript *t, enum vxc_prover prover, struct vxc_slice secret,
-                        const struct vxc_message *m, struct vxc_slice *proof,
-                        uint8_t out[VXC_PROOF_SIZE])
+int vxc_transcript_sign(struct vxc_handshake_transcript *t, enum vxc_handshake_role prover,
+                        struct vxc_slice secret, const struct vxc_message *m,
+                        struct vxc_slice *proof, uint8_t out[VXC_PROOF_SIZE])
 {
     struct vxc_buffer payload = {0};
     int rv;
@@ -118,10 +119,10 @@ int vxc_transcript_sign(struct vxc_transcript *t, enum vxc_prover prover, struct
     rv = vxc_message_encode(m, &payload);
     rv = rv != 0 ? rv : vxc_transcript_add(t, m->kind, vxc_buffer_slice(&payload));
     vxc_buffer_free(&payload);
-    return rv != 0 ? rv : vxc_transcript_prove(t, prover, secret, out);
+    return rv != 0 ? rv : vxc_transcript_compute_proof(t, prover, secret, out);
 }
 
-int vxc_transcript_verify(struct vxc_transcript *t, enum vxc_prover prover,
+int vxc_transcript_verify(struct vxc_handshake_transcript *t, enum vxc_handshake_role prover,
                           const struct vxc_slice secrets[VXC_SECRET_COUNT],
                           const struct vxc_frame *frame, struct vxc_slice proof,
                           enum vxc_secret_slot *which)
@@ -138,7 +139,7 @@ int vxc_transcript_verify(struct vxc_transcript *t, enum vxc_prover prover,
     rv = vxc_transcript_add(t, frame->kind, frame->payload);
     for (enum vxc_secret_slot i = 0; rv == 0 && i < VXC_SECRET_COUNT; i++) {
         if (secrets[i].size > 0) {
-            rv = vxc_transcript_prove(t, prover, secrets[i], ours);
+            rv = vxc_transcript_compute_proof(t, prover, secrets[i], ours);
             if (rv == 0 && CRYPTO_memcmp(proof.data, ours, sizeof ours) == 0) {
                 *which = i;
                 return 0;

@@ -27,7 +27,7 @@ enum {
 
 /* REQUESTER and RESPONDER are for discovery, whose request and response use the transcript's first
  * two slots. */
-enum vxc_prover {
+enum vxc_handshake_role {
     VXC_PROVER_DIALER,
     VXC_PROVER_ACCEPTOR,
     VXC_PROVER_REQUESTER,
@@ -35,7 +35,7 @@ enum vxc_prover {
 };
 
 /* The handshake messages of a connection. Zero-initialize it, and free `bytes`. */
-struct vxc_transcript {
+struct vxc_handshake_transcript {
     uint8_t version; /* peer protocol version; set once negotiated, after peer_hello */
     uint8_t binding[VXC_BINDING_SIZE]; /* TLS channel binding; zero in plaintext; set first */
     uint32_t sizes[VXC_PROOF_MESSAGES];
@@ -45,20 +45,23 @@ struct vxc_transcript {
 
 /* Adds the payload of peer_hello, peer_challenge or peer_proof, in this order, or of
  * peer_discover and its reply. VXC_EPROTO: it is none of these; VXC_ENOMEM. */
-int vxc_transcript_add(struct vxc_transcript *transcript, uint16_t kind, struct vxc_slice payload);
+int vxc_transcript_add(struct vxc_handshake_transcript *transcript, uint16_t kind,
+                       struct vxc_slice payload);
 
 /* Computes the proof of the transcript so far. VXC_ENOMEM. */
-int vxc_transcript_prove(const struct vxc_transcript *transcript, enum vxc_prover prover,
-                         struct vxc_slice secret, uint8_t proof[VXC_PROOF_SIZE]);
+int vxc_transcript_compute_proof(const struct vxc_handshake_transcript *transcript,
+                                 enum vxc_handshake_role prover, struct vxc_slice secret,
+                                 uint8_t proof[VXC_PROOF_SIZE]);
 
 /* Adds a message that is about to be sent, and computes the proof of the transcript. `proof` is the
  * message's field; it is set to `out`, or is empty without a secret. VXC_ENOMEM. */
-int vxc_transcript_sign(struct vxc_transcript *transcript, enum vxc_prover prover,
+int vxc_transcript_sign(struct vxc_handshake_transcript *transcript, enum vxc_handshake_role prover,
                         struct vxc_slice secret, const struct vxc_message *message,
                         struct vxc_slice *proof, uint8_t out[VXC_PROOF_SIZE]);
 /* Adds a received frame and verifies its `proof` field. *which is the secret that matched. If this
  * node has no secret, the proof must be empty. VXC_ESECRET, VXC_ENOMEM. */
-int vxc_transcript_verify(struct vxc_transcript *transcript, enum vxc_prover prover,
+int vxc_transcript_verify(struct vxc_handshake_transcript *transcript,
+                          enum vxc_handshake_role prover,
                           const struct vxc_slice secrets[VXC_SECRET_COUNT],
                           const struct vxc_frame *frame, struct vxc_slice proof,
                           enum vxc_secret_slot *which);

@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-static bool is_in_group_directory(const char *path, const struct stat *file)
+static bool has_group_of_setgid_directory(const char *path, const struct stat *file)
 {
     const char *slash = strrchr(path, '/');
     char parent[PATH_MAX];
@@ -28,11 +28,11 @@ static bool is_in_group_directory(const char *path, const struct stat *file)
  * needs no group access. */
 static bool is_group_access_allowed(const char *path, const struct stat *s)
 {
-    return (s->st_mode & 07) == 0 &&
-           (s->st_uid != geteuid() || (s->st_mode & 0222) == 0 || is_in_group_directory(path, s));
+    return (s->st_mode & 07) == 0 && (s->st_uid != geteuid() || (s->st_mode & 0222) == 0 ||
+                                      has_group_of_setgid_directory(path, s));
 }
 
-static int check_file(int fd, const char *path, struct vxc_error *err)
+static int check_secret_file_type_and_mode(int fd, const char *path, struct vxc_error *err)
 {
     struct stat s;
 
@@ -53,7 +53,7 @@ static int check_file(int fd, const char *path, struct vxc_error *err)
 }
 
 /* The size without the trailing newlines that editors and `openssl rand -hex 32 >file` add. */
-static size_t without_line_end(const uint8_t *bytes, size_t size)
+static size_t size_without_trailing_newlines(const uint8_t *bytes, size_t size)
 {
     while (size > 0 && (bytes[size - 1] == '\n' || bytes[size - 1] == '\r')) {
         size--;
@@ -78,13 +78,13 @@ int vxc_secret_read(const char *path, struct vxc_buffer *secret, struct vxc_erro
         return vxc_error_set(err, VXC_EINVAL, "cannot read the secret file %s: %s", path,
                              strerror(errno));
     }
-    rv = check_file(fd, path, err);
+    rv = check_secret_file_type_and_mode(fd, path, err);
     if (rv == 0 && (size = read(fd, raw, sizeof raw)) < 0) {
         rv = vxc_error_set(err, VXC_EIO, "cannot read the secret file %s: %s", path,
                            strerror(errno));
     }
     (void)close(fd);
-    count = rv == 0 ? without_line_end(raw, (size_t)size) : 0;
+    count = rv == 0 ? size_without_trailing_newlines(raw, (size_t)size) : 0;
     if (vxc_secret_trim(vxc_slice(raw, count)).size == 0) {
         count = 0; /* a blank file */
     }

@@ -21,7 +21,7 @@ enum {
     RESULT_ALL = (1 << 7) - 1,
 };
 
-const char *vxc_op_format_error(uint16_t op)
+const char *vxc_op_format_too_old_text(uint16_t op)
 {
     switch (op) {
 #define X(NAME, number, text, OBJECT, PERMISSION, EFFECT, SPACE, AUDIT, NEST, format, traits)      \
@@ -122,7 +122,7 @@ static int decode_fields(struct vxc_slice bytes, struct vxc_command *command)
 }
 
 /* Checks that every item is a command without nested lists or a fence. */
-static int check_list(struct vxc_slice list)
+static int check_nested_command_list(struct vxc_slice list)
 {
     struct vxc_slice rest;
     uint32_t count;
@@ -142,14 +142,14 @@ static int check_list(struct vxc_slice list)
     return rv == 0 && rest.size != 0 ? VXC_ECORRUPT : rv;
 }
 
-static int check_lists(const struct vxc_command *command)
+static int check_nested_command_lists(const struct vxc_command *command)
 {
-    int rv = check_list(command->value);
+    int rv = check_nested_command_list(command->value);
 
     if (rv == 0 && command->op == VXC_OP_TRANSACTION) {
-        rv = check_list(command->key);
+        rv = check_nested_command_list(command->key);
         if (rv == 0) {
-            rv = check_list(command->expect);
+            rv = check_nested_command_list(command->expect);
         }
     }
     return rv;
@@ -159,7 +159,7 @@ int vxc_command_decode(struct vxc_slice bytes, struct vxc_command *command)
 {
     int rv = decode_fields(bytes, command);
 
-    return rv == 0 && has_nested_lists(command->op) ? check_lists(command) : rv;
+    return rv == 0 && has_nested_lists(command->op) ? check_nested_command_lists(command) : rv;
 }
 
 /* ---- encoding ---- */
@@ -236,7 +236,7 @@ static int encode_with_headroom(const struct vxc_command *command, struct vxc_bu
     int rv;
 
     if (vxc_op_name(command->op) == NULL ||
-        (has_nested_lists(command->op) && check_lists(command) != 0)) {
+        (has_nested_lists(command->op) && check_nested_command_lists(command) != 0)) {
         return VXC_EINVAL;
     }
     rv = measure_command(command, &present, &size);
@@ -378,7 +378,7 @@ int vxc_list_next(struct vxc_slice *rest, struct vxc_slice *item)
 
 /* ---- results ---- */
 
-static uint8_t result_present(const struct vxc_result *result)
+static uint8_t result_presence_bits(const struct vxc_result *result)
 {
     unsigned bits = 0;
 
@@ -406,7 +406,7 @@ int vxc_result_encode(const struct vxc_result *result, struct vxc_buffer *out)
         return rv;
     }
     at = out->data + out->size;
-    *at++ = result_present(result);
+    *at++ = result_presence_bits(result);
     if (result->code != 0) {
         vxc_store_u16(at, (uint16_t)-result->code);
         at += 2;
@@ -445,7 +445,8 @@ int vxc_result_decode(struct vxc_slice bytes, struct vxc_result *result)
     if ((present & RESULT_NEXT) != 0) {
         read.next = vxc_reader_bytes(&reader);
     }
-    if (!vxc_reader_at_end(&reader) || present > RESULT_ALL || result_present(&read) != present) {
+    if (!vxc_reader_at_end(&reader) || present > RESULT_ALL ||
+        result_presence_bits(&read) != present) {
         return VXC_ECORRUPT;
     }
     *result = read;

@@ -13,7 +13,7 @@
     "unreachable: remove the option, or upgrade or start the member (see vxc status)"
 
 /* The error message for an operation that needs a newer state format. */
-const char *vxc_op_format_error(uint16_t op);
+const char *vxc_op_format_too_old_text(uint16_t op);
 
 /* The highest peer protocol version of a member that supports this format and no later one. */
 static inline uint8_t vxc_format_peer_version(unsigned format)

@@ -35,7 +35,7 @@ int vxc_fsm_create(struct vxc_table *table, struct vxc_fsm **created, struct vxc
     vxc_meta_init(fsm);
     rv = vxc_meta_load(fsm, err);
     if (rv == 0 && (vxc_objects_create(fsm) != 0 || vxc_address_edit_create(fsm) != 0 ||
-                    vxc_expired_create(fsm) != 0)) {
+                    vxc_expired_backlog_create(fsm) != 0)) {
         rv = vxc_error_set(err, VXC_ENOMEM, "out of memory for object headers");
     }
     if (rv == 0) {
@@ -58,7 +58,7 @@ int vxc_fsm_create(struct vxc_table *table, struct vxc_fsm **created, struct vxc
         rv = vxc_sites_create(fsm, err);
     }
     if (rv == 0) {
-        rv = vxc_intended_create(fsm, err);
+        rv = vxc_intended_topology_create(fsm, err);
     }
     if (rv == 0) {
         rv = vxc_state_syncs_create(fsm, err);
@@ -96,10 +96,10 @@ void vxc_fsm_free(struct vxc_fsm *fsm)
     vxc_sessions_free(fsm);
     vxc_limits_free(fsm);
     vxc_marks_free(fsm);
-    vxc_expired_free(fsm);
-    vxc_buffer_free(&fsm->lanes);
-    vxc_free(fsm->skips);
-    vxc_free(fsm->searches);
+    vxc_expired_backlog_free(fsm);
+    vxc_buffer_free(&fsm->map_horizons);
+    vxc_free(fsm->skip_cache);
+    vxc_free(fsm->value_search_cache);
     vxc_buffer_free(&fsm->entry.prefetch.last_key);
     vxc_address_edit_free(fsm);
     vxc_objects_free(fsm);
@@ -152,8 +152,8 @@ static void bootstrap(struct vxc_fsm *fsm, const struct vxc_command *command,
     }
 }
 
-static void apply_to_cluster(struct vxc_fsm *fsm, const struct vxc_command *command,
-                             struct vxc_result *result)
+static void apply_maintenance_command(struct vxc_fsm *fsm, const struct vxc_command *command,
+                                      struct vxc_result *result)
 {
     if (command->op == VXC_OP_BOOTSTRAP) {
         bootstrap(fsm, command, result);
@@ -161,7 +161,7 @@ static void apply_to_cluster(struct vxc_fsm *fsm, const struct vxc_command *comm
         /* no state change; members write their state and compare digests here */
         fsm->checkpoint_index = fsm->index;
     } else if (command->op == VXC_OP_EXPIRE) {
-        vxc_deadlines_apply(fsm, command, result);
+        vxc_deadlines_apply_expire(fsm, command, result);
     } else if (command->op == VXC_OP_RECLAIM) {
         vxc_reclaim_apply(fsm, command, result);
     } else {
@@ -190,11 +190,11 @@ static const struct {
     [VXC_OBJECT_NAMESPACE] = {vxc_namespace_apply, vxc_namespace_query},
     [VXC_OBJECT_USER] = {vxc_user_apply, vxc_user_query},
     [VXC_OBJECT_LIMIT] = {vxc_limit_apply, vxc_limit_query},
-    [VXC_OBJECT_CLUSTER] = {apply_to_cluster, vxc_dump_query},
+    [VXC_OBJECT_CLUSTER] = {apply_maintenance_command, vxc_dump_query},
     [VXC_OBJECT_FORMAT] = {vxc_upgrade_apply, NULL},
     [VXC_OBJECT_MEMBER] = {vxc_cluster_member_apply, NULL},
     [VXC_OBJECT_SITE] = {vxc_site_apply, NULL},
-    [VXC_OBJECT_TOPOLOGY] = {vxc_intended_apply, NULL},
+    [VXC_OBJECT_TOPOLOGY] = {vxc_intended_topology_apply, NULL},
 };
 
 static inline void execute(struct vxc_fsm *fsm, const struct vxc_command *command,
@@ -247,7 +247,7 @@ static void apply_command(struct vxc_fsm *fsm, const struct vxc_command *command
     if (command->session != 0) {
         if (command->sequence != 0) {
             rv = vxc_session_check_sequence(fsm, command, result);
-        } else if (vxc_session_find_open(fsm, command->session) == NULL) {
+        } else if (vxc_session_find_unmarked(fsm, command->session) == NULL) {
             rv = VXC_ESESSION;
         }
     }
@@ -267,7 +267,7 @@ static void apply_command(struct vxc_fsm *fsm, const struct vxc_command *command
     if (vxc_op_is_query(command->op)) {
         vxc_result_fail(result, VXC_EINVAL, "a query cannot be applied as a command");
     } else if (fsm->format < vxc_op_info(command->op)->format) {
-        vxc_result_fail(result, VXC_EUNSUPPORTED, vxc_op_format_error(command->op));
+        vxc_result_fail(result, VXC_EUNSUPPORTED, vxc_op_format_too_old_text(command->op));
     } else if (fsm->namespaces_removed != 0 && adds_to_removed_namespace(fsm, command)) {
         vxc_result_fail(result, VXC_ENOTFOUND,
                         "the namespace of this connection was removed; connect again to create it");
@@ -343,7 +343,7 @@ static int check_entry(struct vxc_slice entry, bool is_trusted, uint32_t skip,
 }
 
 /* Decodes commands ahead of applying them, so that their memory can be prefetched. */
-struct pipeline {
+struct command_lookahead {
     struct vxc_slice rest; /* not yet decoded */
     uint32_t count;        /* total commands in the entry */
     uint32_t decoded;
@@ -351,7 +351,7 @@ struct pipeline {
     struct vxc_slice after[VXC_FSM_LOOKAHEAD]; /* the rest of the entry after each command */
 };
 
-static void decode_ahead(struct vxc_fsm *fsm, struct pipeline *p, uint32_t position)
+static void decode_ahead(struct vxc_fsm *fsm, struct command_lookahead *p, uint32_t position)
 {
     while (p->decoded < p->count && p->decoded < position + VXC_FSM_LOOKAHEAD) {
         const uint32_t slot = p->decoded++ % VXC_FSM_LOOKAHEAD;
@@ -397,21 +397,22 @@ static bool is_entry_finished(const struct vxc_fsm *fsm)
 
 /* Preloads part of what the command needs but cannot pause to read: its rows, and the count of
  * expired entries. Returns true when the command can run. */
-static bool prepare_command(struct vxc_fsm *fsm, const struct vxc_command *command)
+static bool preload_for_command(struct vxc_fsm *fsm, const struct vxc_command *command)
 {
     const bool has_many_rows = command->op == VXC_OP_TRANSACTION ||
                                command->op == VXC_OP_STATE_SYNC || command->op == VXC_OP_EXPIRE;
 
-    return (vxc_expired_is_counted(fsm) || vxc_expired_prepare(fsm, command)) &&
+    return (vxc_expired_backlog_is_counted(fsm) ||
+            vxc_expired_backlog_count_for_command(fsm, command)) &&
            (!has_many_rows || fsm->work_limit == 0 ||
             vxc_fsm_prefetch(fsm, command, &fsm->entry.prefetch));
 }
 
 /* Applies the commands of fsm->entry.rest until the entry is finished or must pause. */
-static int apply_remaining(struct vxc_fsm *fsm, struct vxc_error *err)
+static int apply_remaining_commands(struct vxc_fsm *fsm, struct vxc_error *err)
 {
     struct vxc_entry_progress *entry = &fsm->entry;
-    VXC_UNINITIALIZED struct pipeline pipeline;
+    VXC_UNINITIALIZED struct command_lookahead pipeline;
     int rv;
 
     pipeline.rest = entry->rest;
@@ -424,7 +425,7 @@ static int apply_remaining(struct vxc_fsm *fsm, struct vxc_error *err)
 
         fsm->position = fsm->applied_position;
         decode_ahead(fsm, &pipeline, fsm->position);
-        if (!prepare_command(fsm, command)) {
+        if (!preload_for_command(fsm, command)) {
             return check_corruption(fsm, err);
         }
         apply_command(fsm, command, &result);
@@ -438,8 +439,9 @@ static int apply_remaining(struct vxc_fsm *fsm, struct vxc_error *err)
     return rv;
 }
 
-/* Epilogue of vxc_fsm_apply() and vxc_fsm_continue(). On a pause, copies the remaining commands. */
-static int pause_or_finish(struct vxc_fsm *fsm, int rv, struct vxc_error *err)
+/* Epilogue of vxc_fsm_apply() and vxc_fsm_resume_entry(). On a pause, copies the remaining
+ * commands. */
+static int pause_or_finish_entry(struct vxc_fsm *fsm, int rv, struct vxc_error *err)
 {
     struct vxc_entry_progress *entry = &fsm->entry;
 
@@ -471,7 +473,7 @@ int vxc_fsm_apply(struct vxc_fsm *fsm, uint64_t index, uint64_t term, struct vxc
         return rv;
     }
     fsm->index = index;
-    fsm->work_end = vxc_fsm_work(fsm) + fsm->work_limit;
+    fsm->work_end = vxc_fsm_work_done(fsm) + fsm->work_limit;
     fsm->entry.term = term;
     fsm->entry.count = head.count;
     fsm->entry.after_each = after_each;
@@ -488,19 +490,19 @@ int vxc_fsm_apply(struct vxc_fsm *fsm, uint64_t index, uint64_t term, struct vxc
     if (rv == 0 && head.count == 0) {
         finish_entry(fsm, index, term);
     } else if (rv == 0) {
-        rv = apply_remaining(fsm, err);
+        rv = apply_remaining_commands(fsm, err);
     }
-    return pause_or_finish(fsm, rv, err);
+    return pause_or_finish_entry(fsm, rv, err);
 }
 
-int vxc_fsm_continue(struct vxc_fsm *fsm, struct vxc_error *err)
+int vxc_fsm_resume_entry(struct vxc_fsm *fsm, struct vxc_error *err)
 {
     struct vxc_entry_progress *entry = &fsm->entry;
     int rv = 0;
 
     vxc_check(entry->paused);
     entry->paused = false;
-    fsm->work_end = vxc_fsm_work(fsm) + fsm->work_limit;
+    fsm->work_end = vxc_fsm_work_done(fsm) + fsm->work_limit;
     if (entry->task != NULL) {
         struct vxc_result result = {0};
 
@@ -510,9 +512,9 @@ int vxc_fsm_continue(struct vxc_fsm *fsm, struct vxc_error *err)
         rv = deliver_result(fsm, &result, err);
     }
     if (rv == 0 && !is_entry_finished(fsm) && entry->task == NULL) {
-        rv = apply_remaining(fsm, err);
+        rv = apply_remaining_commands(fsm, err);
     }
-    return pause_or_finish(fsm, rv, err);
+    return pause_or_finish_entry(fsm, rv, err);
 }
 
 void vxc_fsm_limit_work(struct vxc_fsm *fsm, uint64_t work)
@@ -520,12 +522,12 @@ void vxc_fsm_limit_work(struct vxc_fsm *fsm, uint64_t work)
     fsm->work_limit = work;
 }
 
-uint64_t vxc_fsm_work(const struct vxc_fsm *fsm)
+uint64_t vxc_fsm_work_done(const struct vxc_fsm *fsm)
 {
-    return vxc_table_work(fsm->table) + fsm->extra_work;
+    return vxc_table_work_units_done(fsm->table) + fsm->extra_work;
 }
 
-uint64_t vxc_fsm_released_bytes(const struct vxc_fsm *fsm)
+uint64_t vxc_fsm_session_cleanup_bytes(const struct vxc_fsm *fsm)
 {
     return fsm->released_bytes;
 }
@@ -565,7 +567,7 @@ bool vxc_fsm_is_long_command(struct vxc_fsm *fsm, const struct vxc_command *comm
         command->op != VXC_OP_NODE_LEAVE && command->op != VXC_OP_REGISTRATION_RESYNC) {
         return false;
     }
-    for (enum vxc_owned_kind kind = VXC_OWNED_REGISTRATION; kind <= VXC_OWNED_NODE; kind++) {
+    for (enum vxc_owned_item_kind kind = VXC_OWNED_REGISTRATION; kind <= VXC_OWNED_NODE; kind++) {
         items += vxc_session_owned_count(fsm, session, kind);
     }
     return fsm->work_limit != 0 && items * WORK_PER_ITEM > fsm->work_limit;
@@ -597,9 +599,9 @@ void vxc_fsm_prefetch_memory(struct vxc_fsm *fsm, const struct vxc_command *comm
 /* Lists not named here are short, or clients need them whole (the application nodes). */
 static bool may_have_many_pages(uint16_t op)
 {
-    return vxc_op_is_on_data(op) || op == VXC_OP_LOCK_LIST || op == VXC_OP_REGISTRATION_LIST ||
-           op == VXC_OP_SESSION_LIST || op == VXC_OP_DUMP || op == VXC_OP_LOCK_SEARCH ||
-           op == VXC_OP_NAMESPACE_USAGE;
+    return vxc_op_is_on_collection_or_counter(op) || op == VXC_OP_LOCK_LIST ||
+           op == VXC_OP_REGISTRATION_LIST || op == VXC_OP_SESSION_LIST || op == VXC_OP_DUMP ||
+           op == VXC_OP_LOCK_SEARCH || op == VXC_OP_NAMESPACE_USAGE;
 }
 
 void vxc_fsm_query(struct vxc_fsm *fsm, const struct vxc_command *query, struct vxc_result *result)
@@ -679,10 +681,10 @@ uint64_t vxc_fsm_checkpoint_index(const struct vxc_fsm *fsm)
 
 uint64_t vxc_fsm_next_deadline_ms(struct vxc_fsm *fsm)
 {
-    return vxc_min_u64(fsm->next_due_ms, vxc_horizon_next_ms(fsm));
+    return vxc_min_u64(fsm->next_due_ms, vxc_expiry_horizon_next_due_ms(fsm));
 }
 
-bool vxc_fsm_is_overdue(struct vxc_fsm *fsm, uint64_t time_ms)
+bool vxc_fsm_has_overdue_deadline(struct vxc_fsm *fsm, uint64_t time_ms)
 {
     if (fsm->format >= VXC_FORMAT_MARKS && fsm->stamp_ms >= time_ms &&
         !VXC_PLANTED(late_events_delay_readiness)) {

@@ -18,7 +18,8 @@
  * it adds a mark instead (mark.h), like every large removal.
  *
  * An entry that exceeds the work limit (vxc_fsm_limit_work) pauses, even within a long command, and
- * vxc_fsm_continue() resumes it. Pauses are local to a node and do not change the resulting state.
+ * vxc_fsm_resume_entry() resumes it. Pauses are local to a node and do not change the resulting
+ * state.
  *
  * Loop thread only.
  */
@@ -83,8 +84,8 @@ struct vxc_event {
     struct vxc_slice key;
     struct vxc_slice value; /* data == NULL if none */
     union {
-        /* Format 1: the full list of members or registrations (vxc_fsm_event_view), encoded as node
-         * ids in join order, or as pairs (node id, seq u64 + data). */
+        /* Format 1: the full list of members or registrations (vxc_fsm_event_full_list), encoded as
+         * node ids in join order, or as pairs (node id, seq u64 + data). */
         struct vxc_slice view;
         struct vxc_slice old_value; /* previous map value, if requested; else data == NULL */
     };
@@ -112,19 +113,19 @@ int vxc_fsm_apply(struct vxc_fsm *fsm, uint64_t index, uint64_t term, struct vxc
                   bool is_trusted, uint32_t skip, void (*after_each)(void *data, uint32_t done),
                   void *data, struct vxc_error *err);
 
-/* Makes an entry pause after about `work` units (vxc_table_work) per call; 0, the default, disables
- * pauses. */
+/* Makes an entry pause after about `work` units (vxc_table_work_units_done) per call; 0, the
+ * default, disables pauses. */
 void vxc_fsm_limit_work(struct vxc_fsm *fsm, uint64_t work);
 /* Units of work done so far. */
-uint64_t vxc_fsm_work(const struct vxc_fsm *fsm);
+uint64_t vxc_fsm_work_done(const struct vxc_fsm *fsm);
 /* Running total of the row bytes dirtied by removing sessions' locks, registrations and other
  * items. */
-uint64_t vxc_fsm_released_bytes(const struct vxc_fsm *fsm);
+uint64_t vxc_fsm_session_cleanup_bytes(const struct vxc_fsm *fsm);
 /* Whether an entry is only partly applied. Until it is finished, the state must not be flushed, and
  * queries must check vxc_fsm_can_read(). */
 bool vxc_fsm_is_paused(const struct vxc_fsm *fsm);
 /* Resumes the paused entry. Errors as for vxc_fsm_apply(). */
-int vxc_fsm_continue(struct vxc_fsm *fsm, struct vxc_error *err);
+int vxc_fsm_resume_entry(struct vxc_fsm *fsm, struct vxc_error *err);
 /* Whether a client's read may run now. While an entry is paused, only `data` (maps, sets,
  * multimaps, counters) is readable, and only if the entry is in its first command and that command
  * changes no data. */
@@ -158,8 +159,8 @@ uint64_t vxc_fsm_checkpoint_index(const struct vxc_fsm *fsm);
  * be too early if that deadline was removed, which is harmless. */
 uint64_t vxc_fsm_next_deadline_ms(struct vxc_fsm *fsm);
 /* Whether any deadline due by `time_ms` is still unprocessed. From format 7 on, this ignores map
- * entries that only await their expiry events (vxc_fsm_query_is_late). */
-bool vxc_fsm_is_overdue(struct vxc_fsm *fsm, uint64_t time_ms);
+ * entries that only await their expiry events (vxc_fsm_query_sees_overdue_entry). */
+bool vxc_fsm_has_overdue_deadline(struct vxc_fsm *fsm, uint64_t time_ms);
 /* Whether the state has a cluster id. A restored state has one before its log is bootstrapped. */
 bool vxc_fsm_bootstrapped(const struct vxc_fsm *fsm);
 /* Returns 16 bytes; all zero before bootstrap. */
@@ -188,7 +189,8 @@ int vxc_fsm_session(struct vxc_fsm *fsm, uint64_t session, struct vxc_session_vi
 void vxc_fsm_each_session(struct vxc_fsm *fsm,
                           void (*each)(void *data, const struct vxc_session_view *), void *data);
 /* Aborts unless the sessions are consistent with each other and with their locks, waiters and
- * watches. Call only between entries or during a pause. `step` is passed to vxc_scan_is_due(). */
+ * watches. Call only between entries or during a pause. `step` is passed to
+ * vxc_invariant_scan_is_due(). */
 void vxc_sessions_invariant(const struct vxc_fsm *fsm, uint64_t step);
 /* Looks up a namespace's name, borrowed until the next apply. False if the id is unknown. */
 bool vxc_fsm_namespace_name(struct vxc_fsm *fsm, uint64_t id, struct vxc_slice *name);
@@ -214,22 +216,23 @@ void vxc_fsm_each_member(struct vxc_fsm *fsm,
                          void (*each)(void *data, const struct vxc_member_view *), void *data);
 
 /* Whether a namespace has live application nodes. */
-enum vxc_presence {
+enum vxc_node_presence {
     VXC_PRESENCE_NONE,         /* no nodes, and the last one did not expire */
     VXC_PRESENCE_EXPIRED,      /* no nodes; the last one's session expired */
     VXC_PRESENCE_UNRESPONSIVE, /* is_alive() is false for every node's session */
     VXC_PRESENCE_ALIVE,
 };
-enum vxc_presence vxc_fsm_node_presence(struct vxc_fsm *fsm, uint64_t namespace_id,
-                                        bool (*is_alive)(void *data, uint64_t session), void *data);
+enum vxc_node_presence vxc_fsm_node_presence(struct vxc_fsm *fsm, uint64_t namespace_id,
+                                             bool (*is_alive)(void *data, uint64_t session),
+                                             void *data);
 
 /* The node ids of a namespace as of an epoch, in join order; borrowed from `buffer`. */
-struct vxc_slice vxc_fsm_members_at(struct vxc_fsm *fsm, uint64_t namespace_id, uint64_t epoch,
-                                    struct vxc_buffer *buffer);
+struct vxc_slice vxc_fsm_node_ids_at_epoch(struct vxc_fsm *fsm, uint64_t namespace_id,
+                                           uint64_t epoch, struct vxc_buffer *buffer);
 /* The full list of a members or registrations event, borrowed from the event or from `buffer`.
  * Members are those as of the event. Registrations of format 2 are the current ones. */
-struct vxc_slice vxc_fsm_event_view(struct vxc_fsm *fsm, const struct vxc_event *event,
-                                    struct vxc_buffer *buffer);
+struct vxc_slice vxc_fsm_event_full_list(struct vxc_fsm *fsm, const struct vxc_event *event,
+                                         struct vxc_buffer *buffer);
 /* Changes whenever any registration does, which invalidates cached views. */
 uint64_t vxc_fsm_registrations_version(const struct vxc_fsm *fsm);
 

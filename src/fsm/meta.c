@@ -15,7 +15,7 @@ static struct vxc_slice row_key(void)
 }
 
 /* Lists the row's 64-bit fields in storage order. */
-static void list_words(struct vxc_fsm *fsm, uint64_t *words[META_WORD_COUNT])
+static void list_stored_fields(struct vxc_fsm *fsm, uint64_t *words[META_WORD_COUNT])
 {
     uint64_t *const all[META_WORD_COUNT] = {
         &fsm->applied_index,
@@ -44,7 +44,7 @@ static void list_words(struct vxc_fsm *fsm, uint64_t *words[META_WORD_COUNT])
     memcpy(words, all, sizeof all);
 }
 
-static int word_count(const struct vxc_fsm *fsm)
+static int stored_field_count(const struct vxc_fsm *fsm)
 {
     return fsm->format >= VXC_FORMAT_MARKS ? META_WORD_COUNT : WORDS_BEFORE_FORMAT_7;
 }
@@ -96,14 +96,14 @@ int vxc_meta_load(struct vxc_fsm *fsm, struct vxc_error *err)
     fsm->applied_position = vxc_reader_u32(&reader);
     fsm->ordinal = vxc_reader_u32(&reader);
     cluster_id = vxc_reader_raw(&reader, sizeof fsm->cluster_id);
-    list_words(fsm, words);
-    for (int i = 0; i < word_count(fsm); i++) {
+    list_stored_fields(fsm, words);
+    for (int i = 0; i < stored_field_count(fsm); i++) {
         *words[i] = vxc_reader_u64(&reader);
     }
     if (!vxc_reader_at_end(&reader)) {
         return vxc_error_set(err, VXC_ECORRUPT,
                              "row \"fsm\" in database meta has %zu bytes, expected %d", body.size,
-                             META_BODY_SIZE - 8 * (META_WORD_COUNT - word_count(fsm)));
+                             META_BODY_SIZE - 8 * (META_WORD_COUNT - stored_field_count(fsm)));
     }
     memcpy(fsm->cluster_id, cluster_id.data, sizeof fsm->cluster_id);
     fsm->flushed_index = fsm->applied_index;
@@ -130,8 +130,8 @@ void vxc_meta_flush(struct vxc_fsm *fsm)
     vxc_store_u32(at + 4, fsm->ordinal);
     memcpy(at + 8, fsm->cluster_id, sizeof fsm->cluster_id);
     at += 8 + sizeof fsm->cluster_id;
-    list_words(fsm, words);
-    for (int i = 0; i < word_count(fsm); i++) {
+    list_stored_fields(fsm, words);
+    for (int i = 0; i < stored_field_count(fsm); i++) {
         vxc_store_u64(at, *words[i]);
         at += 8;
     }

@@ -21,7 +21,7 @@ enum {
     DEADLINES_PER_PAGE = VXC_EXPIRY_SCAN_ROWS_PER_ENTRY / VXC_REAP_ROWS_PER_ENTRY, /* lower bound */
 };
 
-uint64_t vxc_fsm_stalls(const struct vxc_fsm *fsm)
+uint64_t vxc_fsm_disk_stall_count(const struct vxc_fsm *fsm)
 {
     struct vxc_table_stats stats;
 
@@ -29,21 +29,21 @@ uint64_t vxc_fsm_stalls(const struct vxc_fsm *fsm)
     return stats.stalls_total;
 }
 
-uint64_t vxc_fsm_stalled_us(const struct vxc_fsm *fsm)
+uint64_t vxc_fsm_disk_stall_us(const struct vxc_fsm *fsm)
 {
     return vxc_table_stalled_us(fsm->table);
 }
 
-bool vxc_fsm_is_cold(const struct vxc_fsm *fsm)
+bool vxc_fsm_has_stalled_recently(const struct vxc_fsm *fsm)
 {
     return fsm->sampling.rows < fsm->sampling.cold_until ||
-           fsm->sampling.stalled_us != vxc_fsm_stalled_us(fsm);
+           fsm->sampling.stalled_us != vxc_fsm_disk_stall_us(fsm);
 }
 
-static bool should_read_row(struct vxc_fsm *fsm)
+static bool should_prefetch_next_row(struct vxc_fsm *fsm)
 {
     struct vxc_prefetch_sampling *s = &fsm->sampling;
-    const uint64_t stalled_us = vxc_fsm_stalled_us(fsm);
+    const uint64_t stalled_us = vxc_fsm_disk_stall_us(fsm);
 
     if (s->stalled_us != stalled_us) {
         s->stalled_us = stalled_us;
@@ -52,9 +52,10 @@ static bool should_read_row(struct vxc_fsm *fsm)
     return s->rows++ % SAMPLE_INTERVAL == 0 || s->rows <= s->cold_until;
 }
 
-bool vxc_fsm_skip_prefetch(struct vxc_fsm *fsm)
+bool vxc_fsm_try_skip_prefetch(struct vxc_fsm *fsm)
 {
-    const bool skips = fsm->sampling.rows % SAMPLE_INTERVAL != 0 && !vxc_fsm_is_cold(fsm);
+    const bool skips =
+        fsm->sampling.rows % SAMPLE_INTERVAL != 0 && !vxc_fsm_has_stalled_recently(fsm);
 
     fsm->sampling.rows += skips;
     return skips;
@@ -62,18 +63,18 @@ bool vxc_fsm_skip_prefetch(struct vxc_fsm *fsm)
 
 /* ---- steps ---- */
 
-static bool is_enabled(const struct vxc_fsm *fsm)
+static bool is_prefetch_enabled(const struct vxc_fsm *fsm)
 {
-    return vxc_table_has_meter(fsm->table) && !VXC_PLANTED(cold_rows_are_not_prefetched);
+    return vxc_table_has_stall_meter(fsm->table) && !VXC_PLANTED(cold_rows_are_not_prefetched);
 }
 
 /* Whether this step handles the next item. It always handles at least one. */
-static bool claim_item(struct vxc_prefetch_step *step)
+static bool step_takes_next_item(struct vxc_prefetch_step *step)
 {
     if (step->is_stopped || step->item++ < step->progress->done) {
         return false;
     }
-    const uint64_t stalled_us = vxc_fsm_stalled_us(step->fsm);
+    const uint64_t stalled_us = vxc_fsm_disk_stall_us(step->fsm);
 
     if (step->end_us == 0) {
         step->end_us = stalled_us + VXC_STALL_US_PER_STEP;
@@ -96,14 +97,14 @@ static void prefetch_item(struct vxc_fsm *fsm, const struct vxc_command *command
     struct vxc_result unused = {0};
     struct vxc_object *object;
 
-    if (kind != VXC_OBJECT_LOCK && !vxc_op_is_on_data(command->op)) {
+    if (kind != VXC_OBJECT_LOCK && !vxc_op_is_on_collection_or_counter(command->op)) {
         return;
     }
     /* Only read the header: probing a whole map would count its expired entries. */
     if (vxc_op_has_effect(command->op, VXC_EFFECTS_OBJECT | VXC_EFFECT_SIZE)) {
         (void)vxc_object_find(fsm, kind, command->namespace_id, command->name, &object);
     } else {
-        vxc_operation_probe(fsm, command, &unused);
+        vxc_operation_look_up_target(fsm, command, &unused);
     }
 }
 
@@ -112,11 +113,11 @@ static void prefetch_range(struct vxc_prefetch_step *step, const struct vxc_comm
     struct vxc_fsm *fsm = step->fsm;
     struct vxc_prefetch *p = step->progress;
     VXC_UNINITIALIZED struct vxc_row_key prefix;
-    const uint64_t rows = vxc_multimap_range(fsm, command, &prefix);
-    const uint64_t work_end = vxc_fsm_work(fsm) + VXC_WORK_PER_STEP;
+    const uint64_t rows = vxc_multimap_get_row_prefix(fsm, command, &prefix);
+    const uint64_t work_end = vxc_fsm_work_done(fsm) + VXC_WORK_PER_STEP;
     struct vxc_slice key = {0}, body;
 
-    if (rows >= (vxc_fsm_is_cold(fsm) ? 1 : RANGE_ROWS_MIN)) {
+    if (rows >= (vxc_fsm_has_stalled_recently(fsm) ? 1 : RANGE_ROWS_MIN)) {
         struct vxc_table_scan *scan =
             vxc_table_scan_open(fsm->table, VXC_DB_MULTIMAPS, vxc_row_key_slice(&prefix),
                                 vxc_buffer_slice(&p->last_key), true);
@@ -124,7 +125,7 @@ static void prefetch_range(struct vxc_prefetch_step *step, const struct vxc_comm
         while (!step->is_stopped && p->range_size < RANGE_SIZE_MAX &&
                vxc_table_scan_next(scan, &key, &body)) {
             p->range_size += (uint32_t)body.size;
-            step->is_stopped = vxc_fsm_work(fsm) >= work_end;
+            step->is_stopped = vxc_fsm_work_done(fsm) >= work_end;
         }
         if (step->is_stopped) {
             vxc_buffer_clear(&p->last_key);
@@ -150,7 +151,8 @@ static void prefetch_list(struct vxc_prefetch_step *step, const struct vxc_comma
         return;
     }
     while (!step->is_stopped && count-- > 0 && vxc_list_next(&rest, &bytes) == 0) {
-        if (!claim_item(step) || !(may_have_range || should_read_row(step->fsm)) ||
+        if (!step_takes_next_item(step) ||
+            !(may_have_range || should_prefetch_next_row(step->fsm)) ||
             vxc_command_decode(bytes, &nested) != 0) {
             continue;
         }
@@ -172,11 +174,11 @@ void vxc_prefetch_deadline(struct vxc_prefetch_step *step, const struct vxc_dead
     struct vxc_object_header map;
     struct vxc_slice body;
 
-    if (!claim_item(step)) {
+    if (!step_takes_next_item(step)) {
         return;
     }
     fsm->reclaim.examined += needs_row || step->item % DEADLINES_PER_PAGE == 0;
-    if (!needs_row || !should_read_row(fsm)) {
+    if (!needs_row || !should_prefetch_next_row(fsm)) {
         return;
     }
     if (deadline->kind == VXC_DEADLINE_LOCK_WAIT) {
@@ -189,26 +191,26 @@ void vxc_prefetch_deadline(struct vxc_prefetch_step *step, const struct vxc_dead
 
 static void prefetch_expired(struct vxc_prefetch_step *step, const struct vxc_command *command)
 {
-    const uint64_t start_us = vxc_fsm_stalled_us(step->fsm);
+    const uint64_t start_us = vxc_fsm_disk_stall_us(step->fsm);
 
     vxc_deadlines_prefetch_command(step, command);
-    step->fsm->reclaim.stalled_us += vxc_fsm_stalled_us(step->fsm) - start_us;
+    step->fsm->reclaim.stalled_us += vxc_fsm_disk_stall_us(step->fsm) - start_us;
 }
 
 bool vxc_fsm_prefetch_entry(struct vxc_fsm *fsm, struct vxc_slice entry)
 {
     struct vxc_prefetch_step step = {.fsm = fsm, .progress = &fsm->entry.prefetch};
-    const uint64_t start_us = vxc_fsm_stalled_us(fsm);
+    const uint64_t start_us = vxc_fsm_disk_stall_us(fsm);
     struct vxc_entry_head head;
     struct vxc_slice commands;
 
-    if (fsm->deadline_count == 0 || !is_enabled(fsm) ||
+    if (fsm->deadline_count == 0 || !is_prefetch_enabled(fsm) ||
         vxc_entry_read_head(entry, &head, &commands) != 0) {
         return finish_step(&step);
     }
     vxc_deadlines_prefetch_entry(&step, &head);
-    vxc_horizon_prefetch(&step, &head);
-    fsm->reclaim.stalled_us += vxc_fsm_stalled_us(fsm) - start_us;
+    vxc_expiry_horizon_prefetch(&step, &head);
+    fsm->reclaim.stalled_us += vxc_fsm_disk_stall_us(fsm) - start_us;
     return finish_step(&step);
 }
 
@@ -219,10 +221,10 @@ bool vxc_fsm_prefetch(struct vxc_fsm *fsm, const struct vxc_command *command,
 {
     struct vxc_prefetch_step step = {.fsm = fsm, .progress = progress};
 
-    if (!is_enabled(fsm)) {
+    if (!is_prefetch_enabled(fsm)) {
         return true;
     }
-    if (command->fence.token != 0 && claim_item(&step)) {
+    if (command->fence.token != 0 && step_takes_next_item(&step)) {
         /* prefetches the lock */
         (void)vxc_lock_fence_holds(fsm, command->namespace_id, command->fence);
     }
@@ -239,12 +241,12 @@ bool vxc_fsm_prefetch(struct vxc_fsm *fsm, const struct vxc_command *command,
     case VXC_OP_MULTIMAP_REMOVE_KEY:
     case VXC_OP_MULTIMAP_GET:
     case VXC_OP_MULTIMAP_SCAN:
-        if (claim_item(&step)) {
+        if (step_takes_next_item(&step)) {
             prefetch_range(&step, command);
         }
         break;
     default:
-        if (should_read_row(fsm)) {
+        if (should_prefetch_next_row(fsm)) {
             prefetch_item(fsm, command);
         }
         break;

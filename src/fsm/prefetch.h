@@ -28,16 +28,16 @@ bool vxc_fsm_prefetch(struct vxc_fsm *fsm, const struct vxc_command *command,
                       struct vxc_prefetch *progress);
 /* Returns true if sampling skips the prefetch of the next single-row command, and counts that row.
  * The caller then need not build the command for vxc_fsm_prefetch(). */
-bool vxc_fsm_skip_prefetch(struct vxc_fsm *fsm);
+bool vxc_fsm_try_skip_prefetch(struct vxc_fsm *fsm);
 /* Does one prefetch step for the rows that expire when `entry` starts; true if done. */
 bool vxc_fsm_prefetch_entry(struct vxc_fsm *fsm, struct vxc_slice entry);
 
 /* Continues the search of a MULTIMAP_CONTAINS_VALUE query. True if the rest may still be too long
  * for one turn. */
-bool vxc_fsm_search_must_wait(struct vxc_fsm *fsm, const struct vxc_command *query);
+bool vxc_fsm_value_search_needs_more_turns(struct vxc_fsm *fsm, const struct vxc_command *query);
 
-uint64_t vxc_fsm_stalls(const struct vxc_fsm *fsm);
-uint64_t vxc_fsm_stalled_us(const struct vxc_fsm *fsm);
-bool vxc_fsm_is_cold(const struct vxc_fsm *fsm);
+uint64_t vxc_fsm_disk_stall_count(const struct vxc_fsm *fsm);
+uint64_t vxc_fsm_disk_stall_us(const struct vxc_fsm *fsm);
+bool vxc_fsm_has_stalled_recently(const struct vxc_fsm *fsm);
 
 #endif

@@ -11,7 +11,7 @@ struct vxc_prefetch_step {
     struct vxc_fsm *fsm;
     struct vxc_prefetch *progress;
     uint32_t item;   /* index of the next item */
-    uint64_t end_us; /* the step stops when vxc_fsm_stalled_us() reaches this */
+    uint64_t end_us; /* the step stops when vxc_fsm_disk_stall_us() reaches this */
     bool is_stopped;
 };
 
@@ -19,10 +19,11 @@ struct vxc_prefetch_step {
 void vxc_prefetch_deadline(struct vxc_prefetch_step *step, const struct vxc_deadline *deadline,
                            bool needs_row);
 
-/* These prefetch for vxc_deadlines_reap(), vxc_horizon_advance() and vxc_deadlines_apply(). */
+/* These prefetch for vxc_deadlines_reap(), vxc_expiry_horizon_advance() and
+ * vxc_deadlines_apply_expire(). */
 void vxc_deadlines_prefetch_entry(struct vxc_prefetch_step *step,
                                   const struct vxc_entry_head *head);
-void vxc_horizon_prefetch(struct vxc_prefetch_step *step, const struct vxc_entry_head *head);
+void vxc_expiry_horizon_prefetch(struct vxc_prefetch_step *step, const struct vxc_entry_head *head);
 void vxc_deadlines_prefetch_command(struct vxc_prefetch_step *step,
                                     const struct vxc_command *command);
 

@@ -119,7 +119,7 @@ struct vxc_fsm {
     uint64_t deadline_count; /* rows in the deadlines database */
 
     /* Also in the meta row, from format 7 on. */
-    uint64_t version_min;   /* version of the newest mark; see vxc_fsm_version() */
+    uint64_t version_min;   /* version of the newest mark; see vxc_fsm_current_row_version() */
     uint64_t removed_items; /* items removed by the current entry; 0 between entries */
     uint64_t namespaces_removed;
     /* objects from this id on maintain enum vxc_object_flags; UINT64_MAX before format 7 */
@@ -137,16 +137,16 @@ struct vxc_fsm {
     /* In memory only, not replicated. */
     struct vxc_entry_progress entry;
     uint64_t work_limit;     /* per apply or continue call; 0 = unlimited */
-    uint64_t work_end;       /* the value of vxc_fsm_work() at which this call pauses */
+    uint64_t work_end;       /* the value of vxc_fsm_work_done() at which this call pauses */
     uint64_t extra_work;     /* work units that the table does not count */
-    uint64_t released_bytes; /* see vxc_fsm_released_bytes() */
+    uint64_t released_bytes; /* see vxc_fsm_session_cleanup_bytes() */
     uint64_t next_due_ms;    /* lower bound on the next deadline; from format 6, lock waits only */
     uint64_t next_expiry_ms; /* format 6: lower bound on the next visible map entry's expiry */
     /* format 6: the count of expired entries (`expired`) includes all deadlines before this time */
     uint64_t uncounted_ms;
     /* key of the first deadline that is due but not expired, or empty */
-    struct vxc_row_key horizon;
-    struct vxc_buffer lanes; /* format 7: per-map horizons (horizon.c) */
+    struct vxc_row_key expiry_horizon;
+    struct vxc_buffer map_horizons; /* format 7: per-map horizons (horizon.c) */
     /* format 6: the count of expired entries has reached expiry_horizon */
     bool is_counted_to_horizon;
     struct vxc_reclaim_stats reclaim;
@@ -173,9 +173,9 @@ struct vxc_fsm {
     struct vxc_limits *limits;
     struct vxc_expired_backlog *expired;
     struct vxc_marks *marks;
-    struct vxc_skips *skips;     /* NULL until a scan meets many expired or marked rows */
-    struct vxc_skips *searches;  /* NULL until a multimap is searched for a value */
-    uint64_t current_namespace;  /* caches the last namespace id found to exist */
+    struct vxc_skip_cache *skip_cache; /* NULL until a scan meets many expired or marked rows */
+    struct vxc_skip_cache *value_search_cache; /* NULL until a multimap is searched for a value */
+    uint64_t current_namespace;                /* caches the last namespace id found to exist */
     uint32_t limited_namespaces; /* namespaces with a byte limit; if 0, usage.h does nothing */
 
     /* Counts maintained by the modules. The meta row stores objects, counters, locks, locks_held,
@@ -217,7 +217,7 @@ void vxc_fsm_write_back(struct vxc_fsm *fsm);
 struct vxc_session;
 
 /* How far back the events of a topic or session are retained (history.c). Not replicated. */
-struct vxc_history_watermarks {
+struct vxc_event_history_watermarks {
     /* the events of this old log index are kept, so that an idle client can resume from it */
     uint64_t kept_index;
     uint64_t expired_index; /* events up to this index may be missing */
@@ -226,10 +226,10 @@ struct vxc_history_watermarks {
 /* Per-session state of the watch modules. */
 struct vxc_session_watches {
     LIST_HEAD(, vxc_watch) list;
-    uint32_t address_count;                /* number of watches on individual addresses */
-    uint32_t removals;                     /* watches removed so far; wraps around */
-    struct vxc_subscriber *subscriber;     /* NULL while no connection receives its events */
-    struct vxc_history_watermarks history; /* for events addressed to the session */
+    uint32_t address_count;                      /* number of watches on individual addresses */
+    uint32_t removals;                           /* watches removed so far; wraps around */
+    struct vxc_subscriber *subscriber;           /* NULL while no connection receives its events */
+    struct vxc_event_history_watermarks history; /* for events addressed to the session */
 };
 
 /* Loads fsm->sessions from its rows. */
@@ -240,13 +240,13 @@ void vxc_sessions_flush(struct vxc_fsm *fsm); /* writes dirty lease and reply ro
 /* Returns NULL if the session does not exist. It may be marked (sessions/marked_sessions.h). */
 struct vxc_session *vxc_session_find(struct vxc_fsm *fsm, uint64_t id);
 /* Like vxc_session_find(), but returns NULL for a marked session. */
-struct vxc_session *vxc_session_find_open(struct vxc_fsm *fsm, uint64_t id);
+struct vxc_session *vxc_session_find_unmarked(struct vxc_fsm *fsm, uint64_t id);
 /* Whether any session is in the namespace, or holds a lock there. */
 bool vxc_sessions_use_namespace(struct vxc_fsm *fsm, uint64_t namespace_id);
 struct vxc_session_watches *vxc_session_watches(struct vxc_session *session);
 struct vxc_slice vxc_session_client_name(const struct vxc_session *session);
 /* The encoded client process (base/process.h); size 0 = unknown. */
-struct vxc_slice vxc_session_process(const struct vxc_session *session);
+struct vxc_slice vxc_session_client_process(const struct vxc_session *session);
 /* The id of the session's application node; size 0 = none. */
 struct vxc_slice vxc_session_node_id(const struct vxc_session *session);
 uint64_t vxc_session_node_namespace(const struct vxc_session *session);
@@ -257,8 +257,9 @@ bool vxc_session_has_expired(const struct vxc_session *session);
 /* Whether the session exists and is not ending. Only live sessions get locks and events. */
 bool vxc_session_is_live(const struct vxc_fsm *fsm, uint64_t id);
 /* Index of the last event addressed to the session. Older clients that missed it must resync. */
-uint64_t vxc_session_notified_index(const struct vxc_session *session);
-void vxc_session_set_notified(struct vxc_fsm *fsm, struct vxc_session *session, uint64_t index);
+uint64_t vxc_session_last_event_index(const struct vxc_session *session);
+void vxc_session_set_last_event_index(struct vxc_fsm *fsm, struct vxc_session *session,
+                                      uint64_t index);
 
 /* Enforces exactly-once execution before a command with a sequence runs. Returns:
  *   0               new: apply it, then call vxc_session_cache_reply()
@@ -277,7 +278,7 @@ void vxc_session_update_reply(struct vxc_fsm *fsm, uint64_t session, uint64_t se
                               const struct vxc_result *result);
 
 /* What a session can own, in the order of removal when it ends. */
-enum vxc_owned_kind {
+enum vxc_owned_item_kind {
     VXC_OWNED_REGISTRATION = 1,
     VXC_OWNED_LOCK = 2, /* a held lock */
     VXC_OWNED_WAIT = 3, /* queued for a lock */
@@ -285,23 +286,24 @@ enum vxc_owned_kind {
     VXC_OWNED_NODE = 5,
 };
 /* Ownership is recorded in rows ('o', session, kind, key), where `key` is the item's own row key.
- * vxc_session_own() and vxc_session_disown() also update fsm->stats. In format 1 a session owns
- * addresses, so registrations are counted separately. */
+ * vxc_session_add_owned_item() and vxc_session_remove_owned_item() also update fsm->stats. In
+ * format 1 a session owns addresses, so registrations are counted separately. */
 enum { VXC_OWNED_KEY_SIZE_MAX = VXC_ROW_KEY_SIZE_MAX - (1 + 8 + 1) };
-void vxc_session_own(struct vxc_fsm *fsm, uint64_t session, enum vxc_owned_kind kind,
-                     struct vxc_slice key);
-void vxc_session_disown(struct vxc_fsm *fsm, uint64_t session, enum vxc_owned_kind kind,
-                        struct vxc_slice key);
-bool vxc_session_owns(struct vxc_fsm *fsm, uint64_t session, enum vxc_owned_kind kind,
+void vxc_session_add_owned_item(struct vxc_fsm *fsm, uint64_t session,
+                                enum vxc_owned_item_kind kind, struct vxc_slice key);
+void vxc_session_remove_owned_item(struct vxc_fsm *fsm, uint64_t session,
+                                   enum vxc_owned_item_kind kind, struct vxc_slice key);
+bool vxc_session_owns(struct vxc_fsm *fsm, uint64_t session, enum vxc_owned_item_kind kind,
                       struct vxc_slice key);
-uint64_t vxc_session_owned_count(struct vxc_fsm *fsm, uint64_t session, enum vxc_owned_kind kind);
+uint64_t vxc_session_owned_count(struct vxc_fsm *fsm, uint64_t session,
+                                 enum vxc_owned_item_kind kind);
 void vxc_session_adjust_registration_count(struct vxc_fsm *fsm, uint64_t session, int64_t delta);
 /* Excludes marked registrations. */
 uint64_t vxc_session_registration_count(struct vxc_fsm *fsm, uint64_t session);
 
 /* Iterates over the keys of what a session owns, in key order. It returns copies, so the table may
  * change between calls. Start from a zeroed cursor, which may then be opened repeatedly. */
-struct vxc_owned_cursor {
+struct vxc_owned_item_cursor {
     struct vxc_row_key prefix;
     struct vxc_row_key last; /* key of the last row copied */
     struct vxc_buffer keys;  /* a batch: u16 size + bytes each */
@@ -309,25 +311,26 @@ struct vxc_owned_cursor {
     bool more;               /* rows may follow the batch */
 };
 /* Selects the keys of one kind that start with `prefix`. */
-void vxc_owned_open(struct vxc_owned_cursor *cursor, uint64_t session, enum vxc_owned_kind kind,
-                    struct vxc_slice prefix);
+void vxc_owned_item_cursor_open(struct vxc_owned_item_cursor *cursor, uint64_t session,
+                                enum vxc_owned_item_kind kind, struct vxc_slice prefix);
 /* Returns false at the end. The key is borrowed until the next call. */
-bool vxc_owned_next(struct vxc_fsm *fsm, struct vxc_owned_cursor *cursor, struct vxc_slice *key);
-void vxc_owned_deinit(struct vxc_owned_cursor *cursor);
+bool vxc_owned_item_cursor_next(struct vxc_fsm *fsm, struct vxc_owned_item_cursor *cursor,
+                                struct vxc_slice *key);
+void vxc_owned_item_cursor_deinit(struct vxc_owned_item_cursor *cursor);
 
-/* vxc_session_release() runs a task (task.h) that removes the session's items of `kinds`, a mask of
- * 1u << kind. It then calls `done`, unless NULL, with `argument`. */
+/* vxc_session_release_items() runs a task (task.h) that removes the session's items of `kinds`, a
+ * mask of 1u << kind. It then calls `done`, unless NULL, with `argument`. */
 typedef void vxc_released_cb(struct vxc_fsm *fsm, uint64_t session, uint64_t argument,
                              struct vxc_result *result);
-void vxc_session_release(struct vxc_fsm *fsm, uint64_t session, unsigned kinds, uint64_t argument,
-                         struct vxc_result *result, vxc_released_cb *done);
-/* Creates the task of vxc_session_release(), for the caller to run and free. */
-struct vxc_task *vxc_session_release_task(uint64_t session, unsigned kinds, uint64_t argument,
-                                          vxc_released_cb *done);
+void vxc_session_release_items(struct vxc_fsm *fsm, uint64_t session, unsigned kinds,
+                               uint64_t argument, struct vxc_result *result, vxc_released_cb *done);
+/* Creates the task of vxc_session_release_items(), for the caller to run and free. */
+struct vxc_task *vxc_session_create_release_task(uint64_t session, unsigned kinds,
+                                                 uint64_t argument, vxc_released_cb *done);
 /* Releases the session's registrations and, if `done` is not NULL, its node entry. If there are too
  * many, marks them instead. */
-void vxc_session_withdraw(struct vxc_fsm *fsm, uint64_t session, uint64_t argument,
-                          struct vxc_result *result, vxc_released_cb *done);
+void vxc_session_withdraw_registrations(struct vxc_fsm *fsm, uint64_t session, uint64_t argument,
+                                        struct vxc_result *result, vxc_released_cb *done);
 /* Runs a task that expires every session, without granting locks or notifying watches. */
 void vxc_sessions_expire_all(struct vxc_fsm *fsm, struct vxc_result *result);
 
@@ -367,17 +370,18 @@ int vxc_sites_create(struct vxc_fsm *fsm, struct vxc_error *err);
 void vxc_sites_free(struct vxc_fsm *fsm);
 void vxc_site_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
                     struct vxc_result *result);
-void vxc_site_forget(struct vxc_fsm *fsm, uint64_t member_id);
+void vxc_sites_forget_member(struct vxc_fsm *fsm, uint64_t member_id);
 /* Removes all sites and failovers, whose member ids a restored cluster may use again. */
 void vxc_sites_drop(struct vxc_fsm *fsm);
 
-int vxc_intended_create(struct vxc_fsm *fsm, struct vxc_error *err);
-void vxc_intended_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
-                        struct vxc_result *result);
-void vxc_intended_fail_over(struct vxc_fsm *fsm);
+int vxc_intended_topology_create(struct vxc_fsm *fsm, struct vxc_error *err);
+void vxc_intended_topology_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
+                                 struct vxc_result *result);
+void vxc_intended_topology_on_failover(struct vxc_fsm *fsm);
 /* Adapts the topology to a restore. Call before the sites are dropped; `voters` are old member
  * ids. */
-void vxc_intended_restore(struct vxc_fsm *fsm, const uint64_t *voters, size_t voter_count);
+void vxc_intended_topology_on_restore(struct vxc_fsm *fsm, const uint64_t *voters,
+                                      size_t voter_count);
 
 int vxc_state_syncs_create(struct vxc_fsm *fsm, struct vxc_error *err);
 void vxc_state_syncs_free(struct vxc_fsm *fsm);
@@ -398,9 +402,9 @@ void vxc_deadline_add(struct vxc_fsm *fsm, uint64_t due_ms, enum vxc_deadline_ki
 void vxc_deadline_remove(struct vxc_fsm *fsm, uint64_t due_ms, enum vxc_deadline_kind kind,
                          struct vxc_slice key, uint64_t size);
 /* False when the map of this entry was cleared or destroyed since its deadline was added. */
-bool vxc_map_entry_is_current(struct vxc_fsm *fsm, struct vxc_slice row_key);
+bool vxc_map_entry_is_in_live_generation(struct vxc_fsm *fsm, struct vxc_slice row_key);
 /* Expires the command's map entry now if it is due and only awaits its expiry event. */
-void vxc_map_entry_expire_if_late(struct vxc_fsm *fsm, const struct vxc_command *command);
+void vxc_map_entry_expire_if_overdue(struct vxc_fsm *fsm, const struct vxc_command *command);
 /* Bytes of a map entry's key and value. The entry must be current. */
 uint64_t vxc_map_entry_size(struct vxc_fsm *fsm, struct vxc_slice row_key);
 /* Sends a map entry's expiry event without removing its row. */
@@ -476,12 +480,12 @@ VXC_FSM_MODULE(multimap)
 VXC_FSM_MODULE(counter)
 /* Looks up what a nested operation would act on. *before gets `found` and the current value, or the
  * operation's error. */
-void vxc_operation_probe(struct vxc_fsm *fsm, const struct vxc_command *command,
-                         struct vxc_result *before);
+void vxc_operation_look_up_target(struct vxc_fsm *fsm, const struct vxc_command *command,
+                                  struct vxc_result *before);
 /* Sets the row prefix for MULTIMAP_REMOVE_KEY, _GET or _SCAN. Returns an upper bound on the row
  * count. */
-uint64_t vxc_multimap_range(struct vxc_fsm *fsm, const struct vxc_command *command,
-                            struct vxc_row_key *prefix);
+uint64_t vxc_multimap_get_row_prefix(struct vxc_fsm *fsm, const struct vxc_command *command,
+                                     struct vxc_row_key *prefix);
 
 void vxc_transaction_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
                            struct vxc_result *result);
@@ -489,12 +493,12 @@ void vxc_transaction_apply(struct vxc_fsm *fsm, const struct vxc_command *comman
  * results. On failure, nothing changes and *result is the error. */
 bool vxc_transaction_run_state_sync(struct vxc_fsm *fsm, const struct vxc_command *sync,
                                     struct vxc_result *result);
-/* vxc_operation_probe() for multimaps; found = the entry or key exists. */
-void vxc_multimap_probe(struct vxc_fsm *fsm, const struct vxc_command *command,
-                        struct vxc_result *before);
-/* vxc_operation_probe() for LOCK_CREATE and LOCK_DESTROY; number = quota bytes needed. */
-void vxc_lock_probe(struct vxc_fsm *fsm, const struct vxc_command *command,
-                    struct vxc_result *before);
+/* vxc_operation_look_up_target() for multimaps; found = the entry or key exists. */
+void vxc_multimap_look_up_target(struct vxc_fsm *fsm, const struct vxc_command *command,
+                                 struct vxc_result *before);
+/* vxc_operation_look_up_target() for LOCK_CREATE and LOCK_DESTROY; number = quota bytes needed. */
+void vxc_lock_look_up_target(struct vxc_fsm *fsm, const struct vxc_command *command,
+                             struct vxc_result *before);
 /* Rebuilds a retried acquire's result from the lock. False if the session neither holds nor awaits
  * it. */
 bool vxc_lock_rebuild_reply(struct vxc_fsm *fsm, const struct vxc_command *command,
@@ -513,15 +517,15 @@ VXC_FSM_MODULE(registration)
 VXC_FSM_MODULE(user)
 #undef VXC_FSM_MODULE
 
-/* Called for each item of an ending session, in the order of enum vxc_owned_kind. The module
- * removes the item, emits its events and calls vxc_session_disown(). */
-void vxc_registration_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key);
-/* call after the last vxc_registration_disown(); sends the pending event */
-void vxc_registration_disown_finish(struct vxc_fsm *fsm);
-void vxc_lock_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key);
-void vxc_lock_wait_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key);
-void vxc_watch_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key);
-void vxc_node_registry_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key);
+/* Called for each item of an ending session, in the order of enum vxc_owned_item_kind. The module
+ * removes the item, emits its events and calls vxc_session_remove_owned_item(). */
+void vxc_registration_remove_owned(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key);
+/* call after the last vxc_registration_remove_owned(); sends the pending event */
+void vxc_registration_finish_removals(struct vxc_fsm *fsm);
+void vxc_lock_release_owned(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key);
+void vxc_lock_remove_owned_waiter(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key);
+void vxc_watch_remove_owned(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key);
+void vxc_node_registry_remove_owned(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key);
 
 void vxc_namespace_usage_query(struct vxc_fsm *fsm, const struct vxc_command *query,
                                struct vxc_result *result);
@@ -547,7 +551,7 @@ struct vxc_slice vxc_list_end(struct vxc_list_writer *list);
 /* ---- scan pages: size-limited lists (list.c) ---- */
 
 struct vxc_page {
-    uint64_t end_us; /* the page ends when vxc_fsm_stalled_us() reaches this */
+    uint64_t end_us; /* the page ends when vxc_fsm_disk_stall_us() reaches this */
     struct vxc_list_writer list;
     uint32_t row_count;
     uint32_t row_count_max;
@@ -567,7 +571,7 @@ bool vxc_page_has_space(const struct vxc_page *page, size_t size);
 bool vxc_page_skip_absent(struct vxc_page *page, struct vxc_slice tail);
 /* Skips a filtered row. True if the page should end here, even if empty. */
 bool vxc_page_skip_filtered(struct vxc_page *page, struct vxc_slice tail);
-bool vxc_page_is_stalled(const struct vxc_page *page);
+bool vxc_page_has_exceeded_stall_limit(const struct vxc_page *page);
 /* Adds one item (second == NULL) or a pair. `tail` is the row key after the scan's prefix (at most
  * 512 bytes); the next page starts after it. */
 void vxc_page_add(struct vxc_page *page, struct vxc_slice tail, struct vxc_slice first,

@@ -25,8 +25,8 @@ struct vxc_state_syncs {
 static void row_key_of(uint64_t order, struct vxc_row_key *key)
 {
     vxc_row_key_begin(key);
-    vxc_row_key_u8(key, TAG);
-    vxc_row_key_u64(key, order);
+    vxc_row_key_append_u8(key, TAG);
+    vxc_row_key_append_u64(key, order);
 }
 
 /* ---- creation and teardown ---- */

@@ -20,7 +20,7 @@ void vxc_task_run(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_result 
 
 static inline bool vxc_fsm_must_pause(const struct vxc_fsm *fsm)
 {
-    return fsm->work_limit != 0 && vxc_fsm_work(fsm) >= fsm->work_end;
+    return fsm->work_limit != 0 && vxc_fsm_work_done(fsm) >= fsm->work_end;
 }
 
 #endif

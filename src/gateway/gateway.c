@@ -48,11 +48,11 @@ void vxc_gateway_free(struct vxc_gateway *g)
     vxc_leases_free(g);
     vxc_user_changes_free(g);
     while (g->free_requests != NULL) {
-        struct vxc_pending *r = g->free_requests;
+        struct vxc_pending_request *r = g->free_requests;
         g->free_requests = r->next;
         vxc_free(r);
     }
-    vxc_push_clear(g);
+    vxc_event_frame_cache_free(g);
     vxc_buffer_free(&g->scratch);
     vxc_free(g);
 }
@@ -62,7 +62,7 @@ uint64_t vxc_gateway_now_ms(const struct vxc_gateway *g)
     return vxc_clock_ms(g->options.clock);
 }
 
-bool vxc_gateway_is_full(const struct vxc_gateway *g)
+bool vxc_gateway_exceeds_inflight_budget(const struct vxc_gateway *g)
 {
     /* The write queue has its own limit, which pauses only the writers. */
     const uint64_t queued =
@@ -91,15 +91,16 @@ int vxc_gateway_check_primary(const struct vxc_gateway *g)
     return vxc_replica_is_primary(g->options.replica) ? 0 : VXC_ENOTPRIMARY;
 }
 
-void vxc_gateway_close(struct vxc_gateway *g)
+void vxc_gateway_refuse_new_requests(struct vxc_gateway *g)
 {
     vxc_gateway_announce_stop(g);
     g->closed = true;
 }
 
-void vxc_gateway_work(const struct vxc_gateway *g, struct vxc_gateway_work *work)
+void vxc_gateway_outstanding_work(const struct vxc_gateway *g,
+                                  struct vxc_gateway_outstanding_work *work)
 {
-    *work = (struct vxc_gateway_work){
+    *work = (struct vxc_gateway_outstanding_work){
         .requests = g->stats.inflight_requests,
         .proposed = g->proposed,
         .sockets = g->sockets,
@@ -145,7 +146,7 @@ bool vxc_gateway_namespace_name(const struct vxc_gateway *g, uint64_t id, struct
 
 enum { UPGRADE_RETRY_MS = 5000 };
 
-static bool members_support(const struct vxc_gateway *g, uint8_t version)
+static bool members_support_peer_version(const struct vxc_gateway *g, uint8_t version)
 {
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
 
@@ -159,7 +160,7 @@ static bool members_support(const struct vxc_gateway *g, uint8_t version)
 static bool members_support_users(const struct vxc_gateway *g)
 {
     return vxc_fsm_format(g->options.fsm) > VXC_FORMAT_LISTS || vxc_fsm_has_users(g->options.fsm) ||
-           members_support(g, USERS_VERSION);
+           members_support_peer_version(g, USERS_VERSION);
 }
 
 void vxc_gateway_upgrade_format(struct vxc_gateway *g)
@@ -167,7 +168,7 @@ void vxc_gateway_upgrade_format(struct vxc_gateway *g)
     const unsigned current = vxc_fsm_format(g->options.fsm);
     unsigned target = g->options.held_format != 0 ? g->options.held_format : VXC_FORMAT_LATEST;
 
-    while (target > current && !members_support(g, vxc_format_peer_version(target))) {
+    while (target > current && !members_support_peer_version(g, vxc_format_peer_version(target))) {
         target--;
     }
     if (target <= current || vxc_gateway_now_ms(g) < g->upgrade_due_ms) {
@@ -181,8 +182,9 @@ void vxc_gateway_upgrade_format(struct vxc_gateway *g)
 }
 
 /* Returns why the members cannot apply this user change yet, or NULL. */
-static const char *unsupported_user_change(const struct vxc_gateway *g, const struct vxc_message *m,
-                                           const struct vxc_command *c)
+static const char *why_user_change_is_unsupported(const struct vxc_gateway *g,
+                                                  const struct vxc_message *m,
+                                                  const struct vxc_command *c)
 {
     if (!members_support_users(g)) {
         return "cannot change users: some members are not known to run a release that supports "
@@ -206,16 +208,16 @@ static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
     const unsigned format = vxc_fsm_format(g->options.fsm);
     struct vxc_command command;
     const char *text = NULL;
-    struct vxc_pending *r = vxc_pending_add(caller, frame);
+    struct vxc_pending_request *r = vxc_pending_add(caller, frame);
     int rv;
 
     if (r == NULL) {
         return;
     }
     rv = vxc_audit_request(r, m);
-    rv = rv != 0 ? rv : vxc_route(m, &g->scratch, &command, &text);
+    rv = rv != 0 ? rv : vxc_route_to_command(m, &g->scratch, &command, &text);
     if (rv == 0 && format < VXC_FORMAT_LATEST) {
-        text = vxc_route_format_error(m, format);
+        text = vxc_route_state_format_error(m, format);
         rv = text != NULL ? VXC_EUNSUPPORTED : 0;
     }
     if (rv == 0 && m->kind == VXC_KIND_TRANSACTION) {
@@ -225,7 +227,7 @@ static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
         vxc_buffer_free(&kinds);
     }
     if (rv == 0 && vxc_is_user_change(m->kind)) {
-        text = unsupported_user_change(g, m, &command);
+        text = why_user_change_is_unsupported(g, m, &command);
         rv = text != NULL ? VXC_EUNSUPPORTED : 0;
     }
     if (rv == 0 && m->kind == VXC_KIND_LIMIT_SET && g->options.client_name != NULL) {
@@ -265,9 +267,9 @@ static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
     command.session = vxc_caller_session(caller);
     command.sequence = frame->sequence;
     command.floor = frame->floor;
-    command.is_ordered = vxc_order_applies(caller, frame->sequence);
+    command.is_ordered = vxc_write_order_is_enforced(caller, frame->sequence);
     if ((caller->features & VXC_FEATURE_TRANSIENT) != 0 && format >= VXC_FORMAT_TRANSIENT &&
-        vxc_route_may_create(m, &command)) {
+        vxc_route_may_create_object(m, &command)) {
         command.flags |= VXC_COMMAND_TRANSIENT;
     }
     if (m->kind == VXC_KIND_LOCK_ACQUIRE) {
@@ -290,7 +292,7 @@ bool vxc_pending_is_blocking(uint16_t kind)
     return vxc_message_has_trait(kind, VXC_TRAIT_BLOCKS);
 }
 
-void vxc_pending_begin(struct vxc_pending *r, const struct vxc_message *m)
+void vxc_pending_begin(struct vxc_pending_request *r, const struct vxc_message *m)
 {
     if (m->kind == VXC_KIND_JOIN) {
         vxc_legacy_join(r, m->join.node_id);
@@ -302,7 +304,7 @@ void vxc_pending_begin(struct vxc_pending *r, const struct vxc_message *m)
     vxc_check(r->state != VXC_PENDING_WAITING);
     if (r->state == VXC_PENDING_BEGUN || r->state == VXC_PENDING_PROPOSED ||
         r->state == VXC_PENDING_HELD) {
-        vxc_caller_block(r->caller);
+        vxc_caller_pause_until_drained(r->caller);
     }
 }
 
@@ -310,9 +312,9 @@ static void on_blocking_request(struct vxc_caller *caller, const struct vxc_fram
                                 const struct vxc_message *m)
 {
     bool first = caller->head == NULL &&
-                 !vxc_user_change_blocks(caller, m->kind == VXC_KIND_HELLO ? m : NULL);
-    struct vxc_pending *r =
-        first ? vxc_pending_add(caller, frame) : vxc_pending_add_waiting(caller, frame, m->kind);
+                 !vxc_user_change_blocks_caller(caller, m->kind == VXC_KIND_HELLO ? m : NULL);
+    struct vxc_pending_request *r = first ? vxc_pending_add(caller, frame)
+                                          : vxc_pending_add_with_payload(caller, frame, m->kind);
 
     if (r == NULL) {
         return;
@@ -320,7 +322,7 @@ static void on_blocking_request(struct vxc_caller *caller, const struct vxc_fram
     if (first) {
         vxc_pending_begin(r, m);
     } else {
-        vxc_caller_block(caller);
+        vxc_caller_pause_until_drained(caller);
     }
     vxc_caller_drain(caller);
 }
@@ -361,7 +363,7 @@ void *vxc_gateway_on_open(void *data, struct vxc_conn *conn)
 void vxc_pending_refuse_frame(struct vxc_caller *caller, const struct vxc_frame *frame, int code,
                               const char *text)
 {
-    struct vxc_pending *r = vxc_pending_add(caller, frame);
+    struct vxc_pending_request *r = vxc_pending_add(caller, frame);
 
     if (r != NULL) {
         vxc_pending_refuse(r, code, text);
@@ -415,7 +417,7 @@ static int check_may_write(struct vxc_caller *caller, uint16_t kind)
 void vxc_gateway_on_frame(void *data, struct vxc_conn *conn, const struct vxc_frame *frame)
 {
     struct vxc_gateway *g = data;
-    struct vxc_caller *caller = vxc_conn_user(conn);
+    struct vxc_caller *caller = vxc_conn_user_data(conn);
     const struct vxc_message_schema *schema;
     VXC_UNINITIALIZED struct vxc_message m;
     uint16_t kind = frame->kind;
@@ -423,15 +425,15 @@ void vxc_gateway_on_frame(void *data, struct vxc_conn *conn, const struct vxc_fr
 
     g->stats.requests_total++;
     if (vxc_conn_is_guest(conn) && !opens_peer_connection(frame->kind) &&
-        !(caller->close_due_ms == 0 && vxc_denied_yield_slot(g, conn)) &&
-        !vxc_conn_take_slot(conn) && !vxc_guest_admit(caller, frame)) {
+        !(caller->close_due_ms == 0 && vxc_denied_give_slot_to_guest(g, conn)) &&
+        !vxc_conn_promote_guest(conn) && !vxc_guest_admit(caller, frame)) {
         return;
     }
     if (frame->kind >= VXC_KIND_PEER_HELLO && vxc_message_schema(frame->kind) != NULL) {
         on_peer_frame(caller, frame);
         return;
     }
-    vxc_connection_stats_on_request(&caller->stats, conn, vxc_gateway_turn_us(g));
+    vxc_connection_stats_on_request(&caller->stats, conn, vxc_gateway_cached_now_us(g));
     if (!caller->has_received_frame) {
         caller->has_received_frame = true;
         vxc_identity_authenticate(caller);
@@ -439,8 +441,8 @@ void vxc_gateway_on_frame(void *data, struct vxc_conn *conn, const struct vxc_fr
     if (caller->lease != NULL) {
         const uint64_t now_ms = vxc_gateway_now_ms(g);
 
-        vxc_rounds_on_frame(caller, frame,
-                            now_ms - vxc_min_u64(caller->lease->last_frame_ms, now_ms));
+        vxc_read_round_update_spacing(caller, frame,
+                                      now_ms - vxc_min_u64(caller->lease->last_frame_ms, now_ms));
         caller->lease->last_frame_ms = now_ms;
     }
     if ((frame->flags & (VXC_FRAME_RESPONSE | VXC_FRAME_EVENT | VXC_FRAME_PONG)) != 0) {
@@ -456,7 +458,7 @@ void vxc_gateway_on_frame(void *data, struct vxc_conn *conn, const struct vxc_fr
     if (rv == 0 && schema->permission == 0) { /* not a request */
         rv = VXC_EKIND;
     } else if (rv == 0) {
-        vxc_reach_on_request(caller, kind);
+        vxc_reachability_on_request(caller, kind);
     }
     if (caller->outbound.awaits_writable && rv == 0 &&
         !vxc_message_has_trait(kind, VXC_TRAIT_LOCAL | VXC_TRAIT_BLOCKS)) {
@@ -465,12 +467,12 @@ void vxc_gateway_on_frame(void *data, struct vxc_conn *conn, const struct vxc_fr
     if (rv != 0) {
         vxc_pending_refuse_frame(caller, frame, rv, NULL);
     } else if (caller->epoch != g->epoch && caller->epoch != 0 && kind != VXC_KIND_HELLO) {
-        vxc_site_refuse_outdated(caller, frame);
+        vxc_site_refuse_old_epoch(caller, frame);
     } else if ((((kind < VXC_KIND_ERROR_REPLY ? caller->legacy_levels : caller->levels)
                      .namespace_wide &
                  schema->permission) == 0 &&
-                !vxc_permissions_allow(caller, frame, &m, schema)) ||
-               (caller->slot.is_excess && !vxc_slot_admit(caller, frame, &m))) {
+                !vxc_permissions_allow_or_refuse(caller, frame, &m, schema)) ||
+               (caller->slot.is_excess && !vxc_connection_slot_admit_excess(caller, frame, &m))) {
         return;
     } else if (vxc_read_dispatch(caller, frame, &m)) {
         return;
@@ -478,7 +480,7 @@ void vxc_gateway_on_frame(void *data, struct vxc_conn *conn, const struct vxc_fr
         vxc_pending_refuse_frame(caller, frame, rv, NULL);
     } else if (vxc_pending_is_blocking(kind)) {
         on_blocking_request(caller, frame, &m);
-    } else if (!vxc_order_admits(caller, frame)) {
+    } else if (!vxc_write_order_admits(caller, frame)) {
         vxc_pending_refuse_frame(caller, frame, VXC_EBUSY,
                                  "busy: an earlier write of this session must be retried first");
     } else if (!vxc_caller_admit_write(caller, &m, frame->payload.size)) {
@@ -494,7 +496,7 @@ void vxc_gateway_on_frame(void *data, struct vxc_conn *conn, const struct vxc_fr
  * are prefetched later, shortly before they run. */
 void vxc_gateway_on_prefetch(void *data, struct vxc_conn *conn, const struct vxc_frame *frame)
 {
-    const struct vxc_caller *caller = vxc_conn_user(conn);
+    const struct vxc_caller *caller = vxc_conn_user_data(conn);
 
     (void)data;
     if (caller->head == NULL) {
@@ -538,14 +540,14 @@ void vxc_gateway_log_suppressed(struct vxc_gateway *g, uint64_t now_ms)
 void vxc_gateway_on_writable(void *data, struct vxc_conn *conn)
 {
     (void)data;
-    vxc_delivery_on_writable(vxc_conn_user(conn));
-    vxc_caller_drain(vxc_conn_user(conn));
+    vxc_delivery_on_writable(vxc_conn_user_data(conn));
+    vxc_caller_drain(vxc_conn_user_data(conn));
 }
 
 void vxc_gateway_on_close(void *data, struct vxc_conn *conn, int code, const char *reason)
 {
     struct vxc_gateway *g = data;
-    struct vxc_caller *caller = vxc_conn_user(conn);
+    struct vxc_caller *caller = vxc_conn_user_data(conn);
 
     vxc_audit_disconnect(caller);
     log_close(g, caller, code, reason);
@@ -553,9 +555,9 @@ void vxc_gateway_on_close(void *data, struct vxc_conn *conn, int code, const cha
     g->stats.active_connections--;
     g->sockets -= !vxc_conn_is_local(conn);
     vxc_identity_disconnect(caller);
-    vxc_reach_forget(caller);
+    vxc_reachability_forget_caller(caller);
     vxc_lease_on_close(caller, code);
-    vxc_snapshot_jobs_forget(g->options.snapshots, caller);
+    vxc_snapshot_jobs_drop_for_owner(g->options.snapshots, caller);
     vxc_caller_on_close(caller); /* keeps only the proposed requests */
     if (caller->head == NULL) {
         free_caller(caller);
@@ -567,7 +569,7 @@ void vxc_gateway_on_close(void *data, struct vxc_conn *conn, int code, const cha
 void vxc_gateway_on_result(void *data, struct vxc_proposal *proposal,
                            const struct vxc_result *result)
 {
-    struct vxc_pending *r = (struct vxc_pending *)(void *)proposal;
+    struct vxc_pending_request *r = (struct vxc_pending_request *)(void *)proposal;
     struct vxc_caller *caller = r->caller;
     struct vxc_gateway *g = data;
 
@@ -582,10 +584,11 @@ void vxc_gateway_on_result(void *data, struct vxc_proposal *proposal,
         g->turn_us = 0;
     }
     if (result->code == 0) {
-        vxc_latency_add(&g->stats.writes, vxc_gateway_turn_us(g) - r->proposed_us);
-        vxc_backlog_charge(caller);
+        vxc_latency_add(&g->stats.writes, vxc_gateway_cached_now_us(g) - r->proposed_us);
+        vxc_backlog_charge_producer(caller);
     } else {
-        vxc_order_on_refusal(r, result->code); /* refuses later writes before they reach the log */
+        vxc_write_order_on_refusal(
+            r, result->code); /* refuses later writes before they reach the log */
     }
     if (result->code == 0 && (r->kind == VXC_KIND_SESSION_OPEN || r->kind == VXC_KIND_JOIN)) {
         vxc_session_on_opened(g, result->token);
@@ -610,7 +613,7 @@ void vxc_gateway_on_result(void *data, struct vxc_proposal *proposal,
 static void stop_leading(struct vxc_gateway *g, int code)
 {
     g->leading = false;
-    vxc_rounds_refuse(g, g->rounds.requested, code);
+    vxc_read_rounds_refuse_up_to(g, g->rounds.requested, code);
     vxc_leases_on_step_down(g);
 }
 
@@ -654,6 +657,6 @@ void vxc_gateway_set_replica(struct vxc_gateway *g, struct vxc_replica *replica,
 
 void vxc_gateway_forget_replica(struct vxc_gateway *g)
 {
-    vxc_gateway_close(g);
+    vxc_gateway_refuse_new_requests(g);
     g->options.replica = NULL;
 }

@@ -124,7 +124,7 @@ void vxc_gateway_on_result(void *gateway, struct vxc_proposal *proposal,
                            const struct vxc_result *result);
 void vxc_gateway_on_event(void *gateway, const struct vxc_event *event);
 void vxc_gateway_on_role(void *gateway);
-void vxc_gateway_on_reads(void *gateway, uint64_t round, int code);
+void vxc_gateway_on_read_round(void *gateway, uint64_t round, int code);
 void vxc_gateway_on_failover(void *gateway, const struct vxc_error *err,
                              const struct vxc_failover *failover);
 
@@ -140,11 +140,11 @@ uint64_t vxc_gateway_end_turn(struct vxc_gateway *gateway);
 void vxc_gateway_check_leases(struct vxc_gateway *gateway);
 
 /* True if requests in flight exceed their budget, so reading should stop. */
-bool vxc_gateway_is_full(const struct vxc_gateway *gateway);
+bool vxc_gateway_exceeds_inflight_budget(const struct vxc_gateway *gateway);
 
 /* Refuses further requests with VXC_ENOTPRIMARY, so that clients try another node. Earlier requests
  * are still answered. */
-void vxc_gateway_close(struct vxc_gateway *gateway);
+void vxc_gateway_refuse_new_requests(struct vxc_gateway *gateway);
 /* Notifies the clients that the node is stopping, so that no grace period will run. */
 void vxc_gateway_announce_stop(struct vxc_gateway *gateway);
 
@@ -159,13 +159,14 @@ struct vxc_http_denial {
 void vxc_gateway_audit_http(struct vxc_gateway *gateway, const struct vxc_http_denial *denial);
 
 /* Outstanding client work. */
-struct vxc_gateway_work {
+struct vxc_gateway_outstanding_work {
     uint64_t requests;        /* not answered yet */
     uint64_t proposed;        /* requests that await a result from the replica */
     uint64_t sockets;         /* connections from other processes */
     uint64_t last_request_ms; /* time of the last turn that had a request */
 };
-void vxc_gateway_work(const struct vxc_gateway *gateway, struct vxc_gateway_work *work);
+void vxc_gateway_outstanding_work(const struct vxc_gateway *gateway,
+                                  struct vxc_gateway_outstanding_work *work);
 
 struct vxc_gateway_stats {
     uint64_t active_connections;

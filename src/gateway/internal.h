@@ -60,7 +60,7 @@ static inline struct vxc_message vxc_message_of(uint16_t kind)
 struct vxc_caller;
 
 /* What happens to a session after its client closes the connection. */
-struct vxc_grace {
+struct vxc_session_close_policy {
     uint32_t expire_ms;   /* the grace period; 0 = none */
     uint32_t withdraw_ms; /* delay until its registrations are removed; 0 = never */
     bool spares_holder;   /* a session that holds a lock outlives the grace period */
@@ -80,7 +80,8 @@ struct vxc_lease {
     uint64_t stalled_ms;    /* when a delay last gave its client reason to reconnect; 0 = never */
     uint64_t serial_min;    /* connections with lower serial numbers cannot resume the session */
     uint32_t timeout_ms;
-    struct vxc_grace grace; /* each period is cleared once its command has been applied */
+    struct vxc_session_close_policy
+        grace; /* each period is cleared once its command has been applied */
     bool legacy;
     bool skips_replay; /* the next resume gets a resync (backlog.c) */
     bool is_inherited; /* opened under an earlier primary, and not resumed since */
@@ -115,25 +116,25 @@ enum vxc_pending_state {
 
 enum { VXC_PENDING_SMALL_SIZE = 64 };
 
-struct vxc_pending {
+struct vxc_pending_request {
     struct vxc_proposal proposal; /* must be first: cast back to the request */
     /* NULL = an expiry, registration removal or close marker for `session` */
     struct vxc_caller *caller;
-    struct vxc_pending *next;
+    struct vxc_pending_request *next;
     uint64_t session;  /* session whose lease awaits the result; 0 = none */
     uint64_t sequence; /* the frame's sequence number */
     uint32_t request_id;
     uint16_t kind;
-    uint8_t flags;          /* frame flags, or command flags for an expiry */
-    uint8_t state;          /* enum vxc_pending_state */
-    uint8_t stage;          /* current step of a multi-command request, from 0 */
-    int code;               /* error code if VXC_PENDING_REFUSED */
-    const char *text;       /* error text; static, or points to `payload` */
-    uint64_t round;         /* read round that the response awaits; 0 = none */
-    uint64_t arrived_us;    /* from vxc_gateway_turn_us() */
-    uint64_t proposed_us;   /* from vxc_gateway_turn_us() */
-    uint32_t cost;          /* bytes counted against the in-flight limits */
-    struct vxc_grace grace; /* from session_open or session_resume */
+    uint8_t flags;                         /* frame flags, or command flags for an expiry */
+    uint8_t state;                         /* enum vxc_pending_state */
+    uint8_t stage;                         /* current step of a multi-command request, from 0 */
+    int code;                              /* error code if VXC_PENDING_REFUSED */
+    const char *text;                      /* error text; static, or points to `payload` */
+    uint64_t round;                        /* read round that the response awaits; 0 = none */
+    uint64_t arrived_us;                   /* from vxc_gateway_cached_now_us() */
+    uint64_t proposed_us;                  /* from vxc_gateway_cached_now_us() */
+    uint32_t cost;                         /* bytes counted against the in-flight limits */
+    struct vxc_session_close_policy grace; /* from session_open or session_resume */
     uint8_t *payload; /* the request, its reply, or data for a later stage; owned, or `small` */
     struct vxc_audit_record *audit; /* owned; NULL = nothing left to audit */
     uint32_t payload_size;
@@ -143,7 +144,7 @@ struct vxc_pending {
 };
 
 /* Queued events and replies of a connection that has had a session (delivery.c, backlog.c). */
-struct vxc_outbound {
+struct vxc_outbound_queue {
     struct vxc_subscriber *subscriber; /* NULL = no session so far */
     struct vxc_buffer replies;         /* queued behind events; see delivery.c */
     size_t replies_sent;               /* bytes of `replies` already sent */
@@ -167,7 +168,7 @@ struct vxc_outbound {
 };
 
 /* The last sample of a connection (renewal.c). */
-struct vxc_contact {
+struct vxc_contact_sample {
     bool is_tracked;
     bool is_prepared; /* `renewal` awaits its ReadIndex round */
     uint64_t sampled_ms;
@@ -196,7 +197,7 @@ struct vxc_event_frame {
 enum { VXC_EVENT_FRAMES = 2048 }; /* cache slots; a power of two */
 
 /* A caller's permissions in a namespace, as sets of VXC_LEVEL_BIT. */
-struct vxc_levels {
+struct vxc_permission_levels {
     uint8_t namespace_wide; /* granted for all objects */
     uint8_t by_prefix;      /* granted for some name prefixes; the grants must be checked */
 };
@@ -210,23 +211,24 @@ enum vxc_pause_reason {
     VXC_PAUSE_EXPIRING = 1 << 4,    /* its session's expiry is in flight (lease.c) */
     VXC_PAUSE_BACKLOG = 1 << 5,     /* it produces events faster than they are read (backlog.c) */
     VXC_PAUSE_WRITE_QUEUE = 1 << 6, /* its next write does not fit the write queue (fairness.h) */
-    VXC_PAUSE_COLD = 1 << 7,        /* it waits for its turn to read from the disk (cold.h) */
+    VXC_PAUSE_DISK_STALL = 1 << 7,  /* it waits for its turn to read from the disk (cold.h) */
 };
 
 struct vxc_caller {
     struct vxc_gateway *gateway;
     struct vxc_conn *conn; /* NULL once closed; the caller remains until its proposals return */
     uint32_t id;
-    uint64_t serial; /* orders connections by age; see finalize_serial() */
+    uint64_t serial; /* orders connections by age; see assign_final_connection_serial() */
     uint64_t namespace_id;
     uint8_t *namespace_name; /* owned; only while the namespace is VXC_NAMESPACE_NONE */
     uint32_t namespace_name_size;
     uint64_t pruned_namespace_id; /* namespace of the last audited prune, or VXC_NAMESPACE_NONE */
     LIST_ENTRY(vxc_caller) gateway_link; /* valid while conn != NULL */
-    struct vxc_levels levels;            /* permissions in the selected namespace */
-    struct vxc_levels legacy_levels; /* permissions in the default namespace, for legacy requests */
-    char *user;                      /* NULL = the local operator or the administrator */
-    const char *refusal;             /* why authentication failed; NULL = it succeeded */
+    struct vxc_permission_levels levels; /* permissions in the selected namespace */
+    struct vxc_permission_levels
+        legacy_levels;   /* permissions in the default namespace, for legacy requests */
+    char *user;          /* NULL = the local operator or the administrator */
+    const char *refusal; /* why authentication failed; NULL = it succeeded */
     /* index of the user's last change when it authenticated; 0 = no such user */
     uint64_t user_index;
     struct vxc_caller_certificate *certificate; /* owned; NULL = none presented */
@@ -237,19 +239,19 @@ struct vxc_caller {
     uint64_t last_session; /* last opened or resumed; for results that arrive after a detach */
     struct vxc_caller *next_in_lease;
     TAILQ_ENTRY(vxc_caller) waiting_link; /* valid while awaits_round */
-    struct vxc_pending *head, *tail;
+    struct vxc_pending_request *head, *tail;
     uint32_t requests;
     uint32_t proposed; /* requests that await a result from the replica */
     uint32_t scans;    /* scan requests queued since the connection's last proposed write */
     uint64_t bytes;
     struct vxc_buffer
         *early_reply; /* receives a reply built out of order; NULL = write to `conn` */
-    struct vxc_write_share share;
-    struct vxc_cold_share cold;
-    struct vxc_slot slot;
+    struct vxc_write_fairness_account share;
+    struct vxc_disk_stall_account cold;
+    struct vxc_connection_slot slot;
     struct vxc_connection_stats stats;
-    struct vxc_reach_evidence reach;
-    struct vxc_outbound outbound;
+    struct vxc_reachability_evidence reach;
+    struct vxc_outbound_queue outbound;
     LIST_ENTRY(vxc_caller) subscribers_link; /* valid while outbound.subscriber != NULL */
     uint64_t features;                       /* negotiated by hello */
     uint64_t withheld_features; /* requested features that the state format does not allow yet */
@@ -286,7 +288,7 @@ struct vxc_caller {
     uint64_t detached_index;  /* applied index when it was detached from its session */
     uint64_t withheld_index;  /* session events up to this index are hidden from it */
     LIST_ENTRY(vxc_caller) renewals_link; /* valid while contact.is_tracked */
-    struct vxc_contact contact;
+    struct vxc_contact_sample contact;
 };
 
 struct vxc_gateway {
@@ -318,29 +320,29 @@ struct vxc_gateway {
         uint64_t held_write_sizes[VXC_WRITE_CLASSES];
     } rounds;
 
-    struct vxc_pending *change;   /* the membership change in progress, if any */
-    uint64_t change_due_ms;       /* deadline of a primary transfer */
-    struct vxc_pending *failover; /* the failover in progress, if any */
-    uint64_t epoch;               /* vxc_replica_epoch(), as of the last turn or role change */
-    struct vxc_pending *free_requests;
+    struct vxc_pending_request *change;   /* the membership change in progress, if any */
+    uint64_t change_due_ms;               /* deadline of a primary transfer */
+    struct vxc_pending_request *failover; /* the failover in progress, if any */
+    uint64_t epoch; /* vxc_replica_epoch(), as of the last turn or role change */
+    struct vxc_pending_request *free_requests;
     uint64_t leases_due_ms;
     uint64_t resumed_ms;         /* when a session from an earlier primary was last resumed */
     uint64_t announcements_left; /* resume announcements that may still postpone expiries */
     uint64_t last_turn_ms;
-    uint64_t turn_us;      /* cache of vxc_gateway_turn_us(); 0 = unset */
+    uint64_t turn_us;      /* cache of vxc_gateway_cached_now_us(); 0 = unset */
     uint64_t result_index; /* index of the entry whose results are being delivered */
-    struct vxc_slots slots;
-    struct vxc_reach reach;
-    struct vxc_slow slow;
+    struct vxc_connection_slots slots;
+    struct vxc_reachability reach;
+    struct vxc_slow_request_log slow;
     struct vxc_logger_rate_limit cut_log_limit;
     struct vxc_logger_rate_limit expiry_log_limit;
-    struct vxc_audit_client *denied; /* denial counters (audit/denial.c); owned */
+    struct vxc_denial_counter *denied; /* denial counters (audit/denial.c); owned */
     struct {
         LIST_HEAD(, vxc_caller) callers;       /* those with a user or a certificate */
         TAILQ_HEAD(, vxc_caller) denied;       /* ordered by close_due_ms */
         TAILQ_HEAD(, vxc_user_change) changes; /* user changes in flight */
         uint64_t change_count;
-        uint64_t applied_changes; /* last seen vxc_fsm_user_changes() */
+        uint64_t applied_changes; /* last seen vxc_fsm_user_change_count() */
     } access;
     uint64_t deferred_bytes; /* sum over all callers */
     uint64_t busy_callers;   /* callers with requests in flight */
@@ -372,12 +374,12 @@ struct vxc_gateway {
     uint64_t upgrade_due_ms; /* earliest retry of a state format upgrade */
     struct vxc_buffer scratch;
     struct vxc_gateway_stats stats;
-    struct vxc_fairness fairness;
-    struct vxc_cold cold;
+    struct vxc_write_fairness fairness;
+    struct vxc_disk_stall_scheduler cold;
 };
 
 /* Monotonic time for measurements, cached per turn so that it is cheap for every request. */
-static inline uint64_t vxc_gateway_turn_us(struct vxc_gateway *g)
+static inline uint64_t vxc_gateway_cached_now_us(struct vxc_gateway *g)
 {
     if (g->turn_us == 0) {
         g->turn_us = g->options.clock->monotonic_ns(g->options.clock->data) / 1000;
@@ -388,27 +390,30 @@ static inline uint64_t vxc_gateway_turn_us(struct vxc_gateway *g)
 /* ---- caller.c: the request FIFO ---- */
 
 /* Appends a WAITING request. If out of memory, closes the connection and returns NULL. */
-struct vxc_pending *vxc_pending_add(struct vxc_caller *caller, const struct vxc_frame *frame);
+struct vxc_pending_request *vxc_pending_add(struct vxc_caller *caller,
+                                            const struct vxc_frame *frame);
 /* Like vxc_pending_add(), but copies the payload. */
-struct vxc_pending *vxc_pending_add_waiting(struct vxc_caller *caller,
-                                            const struct vxc_frame *frame, uint16_t kind);
-int vxc_pending_save_payload(struct vxc_pending *request, struct vxc_slice bytes);
+struct vxc_pending_request *vxc_pending_add_with_payload(struct vxc_caller *caller,
+                                                         const struct vxc_frame *frame,
+                                                         uint16_t kind);
+int vxc_pending_save_payload(struct vxc_pending_request *request, struct vxc_slice bytes);
 /* Marks the request as refused; vxc_caller_drain() sends the error in order. `text` is static. */
-void vxc_pending_refuse(struct vxc_pending *request, int code, const char *text);
+void vxc_pending_refuse(struct vxc_pending_request *request, int code, const char *text);
 /* Queues a refused request for a frame, and drains the FIFO. */
 void vxc_pending_refuse_frame(struct vxc_caller *caller, const struct vxc_frame *frame, int code,
                               const char *text);
 /* Proposes the request's command. If that fails, the request is refused. */
-void vxc_pending_propose(struct vxc_pending *request, const struct vxc_command *command);
+void vxc_pending_propose(struct vxc_pending_request *request, const struct vxc_command *command);
 /* Records that the replica has accepted the request and will return its result. */
-void vxc_pending_mark_proposed(struct vxc_pending *request);
+void vxc_pending_mark_proposed(struct vxc_pending_request *request);
 /* Proposes the next command of a multi-stage request. On failure, sends the error and returns
  * false. */
-bool vxc_pending_continue(struct vxc_pending *request, const struct vxc_command *command);
+bool vxc_pending_propose_next_stage(struct vxc_pending_request *request,
+                                    const struct vxc_command *command);
 /* Handles a command's result. `reply` answers the request, or proposes its next stage and returns
  * true. */
-void vxc_pending_on_result(struct vxc_pending *request, const struct vxc_result *result,
-                           bool (*reply)(struct vxc_pending *, const struct vxc_result *));
+void vxc_pending_on_result(struct vxc_pending_request *request, const struct vxc_result *result,
+                           bool (*reply)(struct vxc_pending_request *, const struct vxc_result *));
 /* Answers or begins requests from the front of the FIFO until one has to wait. */
 void vxc_caller_drain(struct vxc_caller *caller);
 /* Retries the requests of a caller that waited in rounds.callers. */
@@ -423,7 +428,7 @@ void vxc_caller_set_pause(struct vxc_caller *caller, enum vxc_pause_reason reaso
  * resumes the connection. */
 void vxc_caller_update_pause(struct vxc_caller *caller);
 /* Stops reading the caller's frames until its FIFO is empty. */
-void vxc_caller_block(struct vxc_caller *caller);
+void vxc_caller_pause_until_drained(struct vxc_caller *caller);
 /* Decides whether a write may be proposed now. If not, puts its frame back for later and returns
  * false. */
 bool vxc_caller_admit_write(struct vxc_caller *caller, const struct vxc_message *message,
@@ -434,7 +439,7 @@ void vxc_caller_close_on_step_down(struct vxc_caller *caller);
 void vxc_caller_close_when_idle(struct vxc_caller *caller, int code, const char *reason);
 /* Caps a response's log index at the index where the session was detached. Clients resume events
  * after their last response's index, so a higher one would skip events. */
-uint64_t vxc_caller_cap_index(const struct vxc_caller *caller, uint64_t index);
+uint64_t vxc_caller_cap_reply_index(const struct vxc_caller *caller, uint64_t index);
 /* Frees a closed connection's requests, except the proposed ones. */
 void vxc_caller_on_close(struct vxc_caller *caller);
 
@@ -481,7 +486,7 @@ uint64_t vxc_caller_session(const struct vxc_caller *caller);
 /* True for requests that run alone at the front of the FIFO, because they affect later ones or take
  * several steps. */
 bool vxc_pending_is_blocking(uint16_t kind);
-void vxc_pending_begin(struct vxc_pending *request, const struct vxc_message *message);
+void vxc_pending_begin(struct vxc_pending_request *request, const struct vxc_message *message);
 
 /* ---- identity.c ---- */
 
@@ -508,25 +513,26 @@ void vxc_identity_free(struct vxc_caller *caller);
 /* ---- revocation.c ---- */
 
 /* Start (unless running) and stop the timer that closes a denied connection. */
-void vxc_denied_add(struct vxc_caller *caller);
-void vxc_denied_remove(struct vxc_caller *caller);
+void vxc_denied_start_close_timer(struct vxc_caller *caller);
+void vxc_denied_stop_close_timer(struct vxc_caller *caller);
 /* Closes a denied connection and gives its slot to the guest. False if none has a slot. */
-bool vxc_denied_yield_slot(struct vxc_gateway *gateway, struct vxc_conn *guest);
+bool vxc_denied_give_slot_to_guest(struct vxc_gateway *gateway, struct vxc_conn *guest);
 /* Closes the denied connections that are due. Returns the ms until the next deadline. */
-uint64_t vxc_denied_turn(struct vxc_gateway *gateway);
+uint64_t vxc_denied_close_overdue(struct vxc_gateway *gateway);
 
 static inline bool vxc_is_user_change(uint16_t kind)
 {
     return kind == VXC_KIND_USER_SET || kind == VXC_KIND_USER_REMOVE;
 }
 /* Like vxc_pending_propose(), but also tracks the user_set or user_remove while it is in flight. */
-void vxc_user_change_propose(struct vxc_pending *request, const struct vxc_message *message,
+void vxc_user_change_propose(struct vxc_pending_request *request, const struct vxc_message *message,
                              const struct vxc_command *command);
 /* Call it with the change's result, before anything later is applied. */
-void vxc_user_change_on_result(const struct vxc_pending *request);
+void vxc_user_change_on_result(const struct vxc_pending_request *request);
 /* True while a change that may affect the caller's user is in flight, so it must not propose but
  * wait in rounds.callers. `hello` is its request if that is a hello, else NULL. */
-bool vxc_user_change_blocks(const struct vxc_caller *caller, const struct vxc_message *hello);
+bool vxc_user_change_blocks_caller(const struct vxc_caller *caller,
+                                   const struct vxc_message *hello);
 /* True if a user change must wait for earlier ones, which vxc_identity_change_widens_access()
  * cannot see until they are applied. */
 bool vxc_user_change_must_wait(const struct vxc_gateway *gateway);
@@ -538,22 +544,24 @@ void vxc_user_changes_free(struct vxc_gateway *gateway);
 /* ---- permission.c ---- */
 
 /* The caller's permissions in a namespace, by name (it need not exist) or by id. */
-struct vxc_levels vxc_levels_by_name(const struct vxc_caller *caller, struct vxc_slice name);
-struct vxc_levels vxc_levels_by_id(const struct vxc_caller *caller, uint64_t namespace_id);
+struct vxc_permission_levels vxc_permissions_by_namespace_name(const struct vxc_caller *caller,
+                                                               struct vxc_slice name);
+struct vxc_permission_levels vxc_permissions_by_namespace_id(const struct vxc_caller *caller,
+                                                             uint64_t namespace_id);
 /* True if the levels allow reading at least one object. */
-static inline bool vxc_levels_may_read(struct vxc_levels levels)
+static inline bool vxc_permissions_include_read(struct vxc_permission_levels levels)
 {
     return ((levels.namespace_wide | levels.by_prefix) & VXC_LEVEL_BIT(VXC_LEVEL_READ)) != 0;
 }
-static inline bool vxc_levels_may_write(struct vxc_levels levels)
+static inline bool vxc_permissions_include_write(struct vxc_permission_levels levels)
 {
     return ((levels.namespace_wide | levels.by_prefix) & VXC_LEVEL_BIT(VXC_LEVEL_WRITE)) != 0;
 }
 /* Checks a request that the namespace-wide levels do not allow against the prefix grants. If those
  * fail too, refuses it and returns false. */
-bool vxc_permissions_allow(struct vxc_caller *caller, const struct vxc_frame *frame,
-                           const struct vxc_message *message,
-                           const struct vxc_message_schema *schema);
+bool vxc_permissions_allow_or_refuse(struct vxc_caller *caller, const struct vxc_frame *frame,
+                                     const struct vxc_message *message,
+                                     const struct vxc_message_schema *schema);
 /* Describes an item of the session that the caller lacks permission for ("a watch"); NULL =
  * none. */
 const char *vxc_permissions_find_forbidden(struct vxc_caller *caller, uint64_t session);
@@ -573,7 +581,7 @@ bool vxc_guest_admit(struct vxc_caller *caller, const struct vxc_frame *frame);
 /* ---- namespace.c ---- */
 
 /* 0 if this request may propose the removal; otherwise a code and its static text. */
-int vxc_namespace_admit_removal(const struct vxc_pending *request, struct vxc_slice name,
+int vxc_namespace_admit_removal(const struct vxc_pending_request *request, struct vxc_slice name,
                                 const char **text);
 /* Closes the connections whose namespace has been removed, once their replies are sent. */
 void vxc_namespaces_close_removed(struct vxc_gateway *gateway);
@@ -581,11 +589,11 @@ void vxc_namespaces_close_removed(struct vxc_gateway *gateway);
 /* ---- order.c ---- */
 
 /* Whether the caller's write with this sequence number must keep its order. */
-bool vxc_order_applies(const struct vxc_caller *caller, uint64_t sequence);
+bool vxc_write_order_is_enforced(const struct vxc_caller *caller, uint64_t sequence);
 /* Records that the request was refused with `code` and had no effect. */
-void vxc_order_on_refusal(const struct vxc_pending *request, int code);
+void vxc_write_order_on_refusal(const struct vxc_pending_request *request, int code);
 /* False if this write must be refused because an earlier one was. */
-bool vxc_order_admits(struct vxc_caller *caller, const struct vxc_frame *frame);
+bool vxc_write_order_admits(struct vxc_caller *caller, const struct vxc_frame *frame);
 
 /* ---- read.c ---- */
 
@@ -599,25 +607,25 @@ bool vxc_read_dispatch(struct vxc_caller *caller, const struct vxc_frame *frame,
  * later. */
 void vxc_read_prefetch(const struct vxc_caller *caller, uint16_t kind, struct vxc_slice payload);
 /* Returns 0 if the read at the front may be answered, otherwise its error code. */
-int vxc_read_refusal(const struct vxc_pending *request);
-void vxc_read_answer(struct vxc_pending *request);
+int vxc_read_refusal_code(const struct vxc_pending_request *request);
+void vxc_read_answer(struct vxc_pending_request *request);
 /* Requests a ReadIndex round. A read that arrived earlier may be answered once *round is confirmed.
  * See vxc_replica_read() for `spacing_ms` and the errors. */
-int vxc_rounds_request(struct vxc_gateway *gateway, uint32_t spacing_ms, uint64_t *round);
+int vxc_read_round_request(struct vxc_gateway *gateway, uint32_t spacing_ms, uint64_t *round);
 /* Decides whether the read round for a session's frame may be delayed. `idle_ms` is the time since
  * its previous frame. */
-void vxc_rounds_on_frame(struct vxc_caller *caller, const struct vxc_frame *frame,
-                         uint64_t idle_ms);
+void vxc_read_round_update_spacing(struct vxc_caller *caller, const struct vxc_frame *frame,
+                                   uint64_t idle_ms);
 /* Refuses all reads that wait for this round or an earlier one. */
-void vxc_rounds_refuse(struct vxc_gateway *gateway, uint64_t round, int code);
+void vxc_read_rounds_refuse_up_to(struct vxc_gateway *gateway, uint64_t round, int code);
 /* True while earlier writes must be stored first, or the primary role is about to be
  * transferred. */
 bool vxc_write_must_wait(const struct vxc_gateway *g, enum vxc_write_class write_class,
                          uint64_t size);
 /* Schedules the waiting connections to resume after the next log entry is applied. */
-void vxc_rounds_await_entry(struct vxc_gateway *g);
+void vxc_gateway_resume_after_next_entry(struct vxc_gateway *g);
 /* Resumes the reads that yielded, and the writes that need not wait any longer. */
-void vxc_rounds_end_turn(struct vxc_gateway *g);
+void vxc_gateway_resume_at_turn_end(struct vxc_gateway *g);
 
 /* ---- reply.c and record.c ---- */
 
@@ -632,28 +640,29 @@ void vxc_reply_error(struct vxc_caller *caller, uint16_t kind, uint32_t request_
 /* Reads a list from the state machine as pairs. VXC_EPROTO if malformed. */
 int vxc_state_read_pairs(struct vxc_slice encoded, struct vxc_list *pairs);
 /* Encodes one address's registrations into `out` as pairs of node id and registration_info. */
-int vxc_reply_registrations(struct vxc_slice view, struct vxc_buffer *out, struct vxc_list *pairs);
+int vxc_reply_encode_registrations(struct vxc_slice view, struct vxc_buffer *out,
+                                   struct vxc_list *pairs);
 /* Builds a members_reply. In state format 1, the join's result supplies `list`; otherwise it is
  * built, and valid until the next event delivery. */
-int vxc_reply_members(struct vxc_gateway *g, const struct vxc_join_reply *join,
-                      struct vxc_slice list, struct vxc_message *m);
+int vxc_reply_build_members(struct vxc_gateway *g, const struct vxc_join_reply *join,
+                            struct vxc_slice list, struct vxc_message *m);
 /* Sends the reply that message.def specifies. */
-void vxc_reply_result(struct vxc_caller *caller, const struct vxc_pending *request,
+void vxc_reply_result(struct vxc_caller *caller, const struct vxc_pending_request *request,
                       const struct vxc_result *result);
 /* Answers reads that need more than a state machine query, such as status and session lists.
  * Returns false for other kinds. */
-bool vxc_reply_local(struct vxc_caller *caller, uint32_t request_id,
-                     const struct vxc_message *message);
+bool vxc_reply_to_special_read(struct vxc_caller *caller, uint32_t request_id,
+                               const struct vxc_message *message);
 /* Appends a record as a list item: u32 length, then payload. */
-int vxc_record_put(struct vxc_message *record, struct vxc_buffer *out);
+int vxc_record_append_as_item(struct vxc_message *record, struct vxc_buffer *out);
 
 /* ---- push.c ---- */
 
-int vxc_push_encode(struct vxc_gateway *gateway, const struct vxc_delivery *delivery,
-                    struct vxc_buffer *out);
+int vxc_event_frame_encode(struct vxc_gateway *gateway, const struct vxc_event_delivery *delivery,
+                           struct vxc_buffer *out);
 /* Free the cache of event frames: _free always, _trim only if it is too large for an idle node. */
-void vxc_push_clear(struct vxc_gateway *gateway);
-void vxc_push_trim(struct vxc_gateway *gateway);
+void vxc_event_frame_cache_free(struct vxc_gateway *gateway);
+void vxc_event_frame_cache_trim(struct vxc_gateway *gateway);
 
 /* ---- delivery.c ---- */
 
@@ -677,20 +686,20 @@ bool vxc_delivery_is_behind(const struct vxc_caller *caller);
  * rest. */
 bool vxc_delivery_catch_up(struct vxc_caller *caller);
 void vxc_delivery_queue_replies(struct vxc_caller *caller, struct vxc_slice frames);
-void vxc_delivery_queue_join(struct vxc_caller *caller, const struct vxc_join_reply *join);
+void vxc_delivery_queue_join_reply(struct vxc_caller *caller, const struct vxc_join_reply *join);
 /* True while too many replies are queued to read more requests. */
 bool vxc_delivery_is_full(const struct vxc_caller *caller);
 
 /* ---- backlog.c ---- */
 
 /* Charges the events of the command just applied to its sender. */
-void vxc_backlog_charge(struct vxc_caller *caller);
-void vxc_backlog_forget(struct vxc_caller *caller);
+void vxc_backlog_charge_producer(struct vxc_caller *caller);
+void vxc_backlog_remove_producer(struct vxc_caller *caller);
 /* Disconnects a watcher whose responses would time out behind its unread events. Called
  * periodically. */
-void vxc_backlog_check_calls(struct vxc_caller *caller, uint64_t now_ms);
+void vxc_backlog_close_if_replies_starve(struct vxc_caller *caller, uint64_t now_ms);
 /* Resumes all throttled producers. */
-void vxc_backlog_release(struct vxc_gateway *gateway);
+void vxc_backlog_resume_producers(struct vxc_gateway *gateway);
 /* Throttles or disconnects as the backlog requires. Returns the ms until the next call is due. */
 uint64_t vxc_backlog_turn(struct vxc_gateway *gateway);
 
@@ -698,45 +707,47 @@ uint64_t vxc_backlog_turn(struct vxc_gateway *gateway);
 
 /* Fills *command from a request, encoding nested lists into `scratch`. Fails with VXC_EKIND for
  * other messages, or with VXC_EINVAL or VXC_ETOOBIG and *text. */
-int vxc_route(const struct vxc_message *message, struct vxc_buffer *scratch,
-              struct vxc_command *command, const char **text);
+int vxc_route_to_command(const struct vxc_message *message, struct vxc_buffer *scratch,
+                         struct vxc_command *command, const char **text);
 /* The error if the request, or an operation in it, needs a later state format; else NULL. */
-const char *vxc_route_format_error(const struct vxc_message *message, unsigned format);
+const char *vxc_route_state_format_error(const struct vxc_message *message, unsigned format);
 /* True if `command`, made from this request, can create a map, set or multimap implicitly. */
-bool vxc_route_may_create(const struct vxc_message *message, const struct vxc_command *command);
+bool vxc_route_may_create_object(const struct vxc_message *message,
+                                 const struct vxc_command *command);
 /* Encodes the kinds of a transaction's operations, which its reply needs later. */
 int vxc_route_transaction_kinds(const struct vxc_message *message, struct vxc_buffer *kinds);
-int vxc_reply_transaction(const struct vxc_pending *request, const struct vxc_result *result,
-                          struct vxc_buffer *scratch, struct vxc_message *message);
+int vxc_reply_build_transaction(const struct vxc_pending_request *request,
+                                const struct vxc_result *result, struct vxc_buffer *scratch,
+                                struct vxc_message *message);
 
 /* ---- legacy.c: kinds 1-74 ---- */
 
 void vxc_legacy_request(struct vxc_caller *caller, const struct vxc_frame *frame,
                         const struct vxc_message *message);
-void vxc_legacy_join(struct vxc_pending *request, struct vxc_slice node_id);
+void vxc_legacy_join(struct vxc_pending_request *request, struct vxc_slice node_id);
 /* Answers the request, or proposes its next stage and returns true. */
-bool vxc_legacy_on_result(struct vxc_pending *request, const struct vxc_result *result);
+bool vxc_legacy_on_result(struct vxc_pending_request *request, const struct vxc_result *result);
 void vxc_legacy_read(struct vxc_caller *caller, uint32_t request_id,
                      const struct vxc_message *message);
 
 /* ---- session.c: hello, namespaces, sessions ---- */
 
-void vxc_session_begin(struct vxc_pending *request, const struct vxc_message *message);
+void vxc_session_begin(struct vxc_pending_request *request, const struct vxc_message *message);
 bool vxc_gateway_has_cluster_id(const struct vxc_gateway *gateway);
 /* The features that the state format allows. */
 uint64_t vxc_gateway_features(const struct vxc_gateway *gateway);
 /* Repeats the hello reply as an event if the cluster has since gained its id or a feature. */
-void vxc_session_repeat_hello(struct vxc_caller *caller);
+void vxc_session_resend_hello_reply(struct vxc_caller *caller);
 /* Answers a resume whose round is confirmed. */
-void vxc_session_finish_resume(struct vxc_pending *request);
+void vxc_session_finish_resume(struct vxc_pending_request *request);
 /* Handles the result of any non-legacy request. Returns true if it proposed another stage. */
-bool vxc_session_on_result(struct vxc_pending *request, const struct vxc_result *result);
+bool vxc_session_on_result(struct vxc_pending_request *request, const struct vxc_result *result);
 
 /* Whether `secret` is the session's. Compares in constant time. */
 bool vxc_session_has_secret(const struct vxc_session_view *view, struct vxc_slice secret);
 
 /* Saves in the lease which events the caller's user may have replayed. */
-void vxc_session_record_permitted(const struct vxc_caller *caller);
+void vxc_session_save_permitted_events(const struct vxc_caller *caller);
 
 /* Starts the lease of a new session, even if its connection has closed. */
 void vxc_session_on_opened(struct vxc_gateway *gateway, uint64_t session);
@@ -750,12 +761,12 @@ const char *vxc_site_of(const struct vxc_gateway *gateway, uint64_t id);
 void vxc_site_update_epoch(struct vxc_gateway *gateway);
 /* Refuses the request and closes a connection from another epoch: its client must learn the new
  * one, and data that it has read may be lost. */
-void vxc_site_refuse_outdated(struct vxc_caller *caller, const struct vxc_frame *frame);
-int vxc_site_switchover(struct vxc_pending *request, struct vxc_slice name,
+void vxc_site_refuse_old_epoch(struct vxc_caller *caller, const struct vxc_frame *frame);
+int vxc_site_switchover(struct vxc_pending_request *request, struct vxc_slice name,
                         struct vxc_switchover_step *step, struct vxc_error *err);
 /* On success, the request is held until vxc_gateway_on_failover(). */
-int vxc_site_failover(struct vxc_pending *request, const struct vxc_msg_site_failover *message,
-                      struct vxc_error *err);
+int vxc_site_failover(struct vxc_pending_request *request,
+                      const struct vxc_msg_site_failover *message, struct vxc_error *err);
 
 /* ---- topology.c ---- */
 
@@ -769,9 +780,9 @@ void vxc_topology_turn(struct vxc_gateway *gateway, uint64_t now_ms);
 /* True for membership changes, site changes and checkpoints. */
 bool vxc_membership_is_change(uint16_t kind);
 /* Proposes, holds or answers a change at the front of the FIFO. */
-void vxc_membership_begin(struct vxc_pending *request, const struct vxc_message *message);
+void vxc_membership_begin(struct vxc_pending_request *request, const struct vxc_message *message);
 /* Answers the request, or proposes its next stage and returns true. Also runs after a close. */
-bool vxc_membership_on_result(struct vxc_pending *request, const struct vxc_result *result);
+bool vxc_membership_on_result(struct vxc_pending_request *request, const struct vxc_result *result);
 void vxc_membership_on_role(struct vxc_gateway *gateway);
 /* On a new primary, completes removals that the previous one left unfinished. */
 void vxc_membership_finish_removals(struct vxc_gateway *gateway);
@@ -785,8 +796,8 @@ struct vxc_slice vxc_membership_address(const struct vxc_gateway *gateway, uint6
 
 /* Converts the operations into one command, encoded in the gateway's scratch buffer. Returns 0, or
  * a code with *text. */
-int vxc_sync_route(struct vxc_gateway *gateway, const struct vxc_msg_state_sync *sync,
-                   struct vxc_command *command, const char **text);
+int vxc_state_sync_to_command(struct vxc_gateway *gateway, const struct vxc_msg_state_sync *sync,
+                              struct vxc_command *command, const char **text);
 
 /* ---- renewal.c ---- */
 
@@ -799,7 +810,7 @@ void vxc_caller_announce_close(struct vxc_caller *caller);
 /* Samples the connections if that is due. Returns the ms until the next sample. */
 uint64_t vxc_renewals_turn(struct vxc_gateway *gateway, uint64_t now_ms);
 /* Sends the prepared renewals if their round has been confirmed. */
-void vxc_renewals_on_round(struct vxc_gateway *gateway);
+void vxc_renewals_send_if_confirmed(struct vxc_gateway *gateway);
 
 /* ---- lease.c ---- */
 
@@ -813,17 +824,18 @@ void vxc_lease_detach(struct vxc_caller *caller);
 /* detaches the caller and starts any grace period */
 void vxc_lease_on_close(struct vxc_caller *caller, int code);
 /* Handles the result of a request whose `session` is set. */
-void vxc_lease_on_result(struct vxc_gateway *gateway, struct vxc_pending *request,
+void vxc_lease_on_result(struct vxc_gateway *gateway, struct vxc_pending_request *request,
                          const struct vxc_result *result);
 /* True if the client may have abandoned this connection and resumed the session on a newer one. */
-bool vxc_lease_supersedes(const struct vxc_lease *lease, const struct vxc_caller *caller);
+bool vxc_lease_supersedes_connection(const struct vxc_lease *lease,
+                                     const struct vxc_caller *caller);
 /* True if an earlier attempt of this request has been applied, or still can be. */
-bool vxc_lease_may_have_applied(const struct vxc_pending *request);
+bool vxc_lease_write_may_have_applied(const struct vxc_pending_request *request);
 void vxc_lease_drop(struct vxc_gateway *gateway, struct vxc_lease *lease);
 /* on a new primary: every session gets a full timeout */
 void vxc_leases_restart(struct vxc_gateway *gateway);
 /* Called when a hello announces a resume. */
-void vxc_leases_on_announcement(struct vxc_caller *caller);
+void vxc_leases_on_resume_announced(struct vxc_caller *caller);
 /* Drops all leases, and closes their connections once the replies are sent. */
 void vxc_leases_on_step_down(struct vxc_gateway *gateway);
 void vxc_leases_free(struct vxc_gateway *gateway);

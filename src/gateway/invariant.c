@@ -9,7 +9,7 @@
 /* Up to this many connections, requests and leases, every call does a full scan. */
 enum { ALWAYS_SCANNED_ITEMS_MAX = 64 };
 
-struct totals {
+struct connection_totals {
     uint64_t connections, sockets, busy_callers, attached;
     uint64_t requests, proposed, bytes, deferred_bytes;
 };
@@ -19,10 +19,10 @@ struct totals {
 static void check_requests(const struct vxc_caller *c)
 {
     const struct vxc_gateway *g = c->gateway;
-    const struct vxc_pending *last = NULL;
+    const struct vxc_pending_request *last = NULL;
     uint64_t requests = 0, proposed = 0, bytes = 0;
 
-    for (const struct vxc_pending *r = c->head; r != NULL; r = r->next) {
+    for (const struct vxc_pending_request *r = c->head; r != NULL; r = r->next) {
         const bool is_begun =
             r->state == VXC_PENDING_BEGUN || r->state == VXC_PENDING_HELD ||
             (r->state == VXC_PENDING_PROPOSED && vxc_pending_is_blocking(r->kind));
@@ -51,7 +51,7 @@ static void check_requests(const struct vxc_caller *c)
               c->is_outdated);
 }
 
-static void check_pause(const struct vxc_caller *c)
+static void check_pause_reasons(const struct vxc_caller *c)
 {
     const bool is_expiring = c->lease != NULL && c->lease->expiring;
     const bool is_producer = c->produced_bytes >= VXC_BACKLOG_PRODUCER_BYTES;
@@ -75,7 +75,7 @@ static void check_pause(const struct vxc_caller *c)
 
 static void check_session(const struct vxc_caller *c)
 {
-    const struct vxc_outbound *o = &c->outbound;
+    const struct vxc_outbound_queue *o = &c->outbound;
 
     vxc_check(o->replies.size == 0 || o->subscriber != NULL);
     vxc_check(o->replies.size == 0 ? o->replies_sent == 0 : o->replies_sent <= o->last_group);
@@ -90,17 +90,17 @@ static void check_session(const struct vxc_caller *c)
 
 /* ---- all connections ---- */
 
-static struct totals check_callers(const struct vxc_gateway *g)
+static struct connection_totals check_callers(const struct vxc_gateway *g)
 {
-    struct totals sum = {0};
+    struct connection_totals sum = {0};
     const struct vxc_caller *c;
 
     LIST_FOREACH(c, &g->callers, gateway_link)
     {
         vxc_check(c->conn != NULL);
-        vxc_check(vxc_conn_user(c->conn) == c);
+        vxc_check(vxc_conn_user_data(c->conn) == c);
         check_requests(c);
-        check_pause(c);
+        check_pause_reasons(c);
         check_session(c);
         sum.connections++;
         sum.sockets += !vxc_conn_is_local(c->conn);
@@ -114,7 +114,7 @@ static struct totals check_callers(const struct vxc_gateway *g)
     return sum;
 }
 
-static void check_totals(const struct vxc_gateway *g, const struct totals *sum)
+static void check_gateway_counters(const struct vxc_gateway *g, const struct connection_totals *sum)
 {
     const uint64_t orphaned = g->proposed - sum->proposed; /* proposals of closed connections */
 
@@ -122,7 +122,8 @@ static void check_totals(const struct vxc_gateway *g, const struct totals *sum)
     vxc_check(sum->sockets == g->sockets);
     vxc_check(sum->proposed <= g->proposed);
     vxc_check(sum->requests + orphaned == g->stats.inflight_requests);
-    vxc_check(sum->bytes + orphaned * sizeof(struct vxc_pending) <= g->stats.inflight_bytes);
+    vxc_check(sum->bytes + orphaned * sizeof(struct vxc_pending_request) <=
+              g->stats.inflight_bytes);
     vxc_check(sum->bytes == g->stats.inflight_bytes || orphaned > 0);
     vxc_check(sum->busy_callers + (orphaned > 0) <= g->busy_callers);
     vxc_check(sum->busy_callers + orphaned >= g->busy_callers);
@@ -149,14 +150,14 @@ static void check_totals(const struct vxc_gateway *g, const struct totals *sum)
         vxc_check(members == length && #is_member);                                                \
     } while (0)
 
-static void check_lists(const struct vxc_gateway *g)
+static void check_caller_lists(const struct vxc_gateway *g)
 {
     const struct vxc_caller *c;
     uint64_t length, due_ms = 0;
 
     CHECK_LIST(TAILQ_FOREACH, g->rounds.callers, waiting_link, c->awaits_round);
     CHECK_LIST(TAILQ_FOREACH, g->cold.paused, cold.paused_link,
-               vxc_caller_is_paused(c, VXC_PAUSE_COLD));
+               vxc_caller_is_paused(c, VXC_PAUSE_DISK_STALL));
     CHECK_LIST(TAILQ_FOREACH, g->access.denied, denied_link, c->close_due_ms != 0);
     CHECK_LIST(LIST_FOREACH, g->access.callers, access_link, c->in_access_list);
     CHECK_LIST(LIST_FOREACH, g->delivery.subscribers, subscribers_link,
@@ -179,7 +180,7 @@ static void check_lists(const struct vxc_gateway *g)
 
 /* ---- leases ---- */
 
-static void check_leases(const struct vxc_gateway *g, const struct totals *sum)
+static void check_leases(const struct vxc_gateway *g, const struct connection_totals *sum)
 {
     uint64_t attached = 0, unsettled = 0;
 
@@ -205,11 +206,11 @@ void vxc_gateway_invariant(const struct vxc_gateway *g)
 
     vxc_check(TAILQ_EMPTY(&g->access.changes) == (g->access.change_count == 0));
     vxc_check(g->access.change_count <= g->proposed);
-    if (items <= ALWAYS_SCANNED_ITEMS_MAX || vxc_scan_is_due(g->fairness.turn, items)) {
-        const struct totals sum = check_callers(g);
+    if (items <= ALWAYS_SCANNED_ITEMS_MAX || vxc_invariant_scan_is_due(g->fairness.turn, items)) {
+        const struct connection_totals sum = check_callers(g);
 
-        check_totals(g, &sum);
-        check_lists(g);
+        check_gateway_counters(g, &sum);
+        check_caller_lists(g);
         check_leases(g, &sum);
     }
 }

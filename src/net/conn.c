@@ -14,7 +14,7 @@
 
 enum { KEEPALIVE_SECONDS = 15 };
 
-void *vxc_conn_user(const struct vxc_conn *conn)
+void *vxc_conn_user_data(const struct vxc_conn *conn)
 {
     return conn->user;
 }
@@ -34,7 +34,7 @@ bool vxc_conn_is_local(const struct vxc_conn *conn)
     return conn->peer.on_frame != NULL;
 }
 
-const char *vxc_conn_acts_as(const struct vxc_conn *conn)
+const char *vxc_conn_acting_user(const struct vxc_conn *conn)
 {
     return conn->peer.acts_as;
 }
@@ -353,7 +353,7 @@ int vxc_conn_start_local(struct vxc_listener *l, const struct vxc_conn_peer *pee
 
 /* Every VXC_CONN_SLICE_BYTES restart the timeout of their direction, so a large frame can cross a
  * slow link. */
-static void note_progress(struct vxc_conn *conn, uint64_t now_ms)
+static void restart_timeouts_on_progress(struct vxc_conn *conn, uint64_t now_ms)
 {
     const uint64_t in = vxc_conn_received_bytes(conn), out = vxc_conn_sent_bytes(conn);
 
@@ -367,10 +367,10 @@ static void note_progress(struct vxc_conn *conn, uint64_t now_ms)
     }
 }
 
-void vxc_conn_sweep(struct vxc_conn *conn, uint64_t now_ms)
+void vxc_conn_check_timeouts(struct vxc_conn *conn, uint64_t now_ms)
 {
     if (conn->out.size == 0) {
-        vxc_spares_recycle(conn, &conn->out); /* idle connections stay small */
+        vxc_spare_buffers_recycle(conn, &conn->out); /* idle connections stay small */
         if (conn->tls != NULL) {
             vxc_tls_stream_release_buffers(conn->tls);
         }
@@ -381,7 +381,7 @@ void vxc_conn_sweep(struct vxc_conn *conn, uint64_t now_ms)
         }
         return;
     }
-    note_progress(conn, now_ms);
+    restart_timeouts_on_progress(conn, now_ms);
     if (conn->writing && !conn->hooks->allows_slow_link &&
         now_ms - conn->writing_since_ms > VXC_CONN_FRAME_MS) {
         conn->listener->silent_total++;

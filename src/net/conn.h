@@ -31,8 +31,8 @@ struct vxc_tls_stream;
 
 struct vxc_conn_hooks {
     void *data;
-    /* Reports a new connection. The result becomes its user pointer (vxc_conn_user); NULL refuses
-     * it. */
+    /* Reports a new connection. The result becomes its user pointer (vxc_conn_user_data); NULL
+     * refuses it. */
     void *(*on_open)(void *data, struct vxc_conn *conn);
     /* Delivers a valid frame, whose payload is borrowed during the call. */
     void (*on_frame)(void *data, struct vxc_conn *conn, const struct vxc_frame *frame);
@@ -55,7 +55,7 @@ struct vxc_conn_hooks {
  * closed to admit a newer guest. */
 bool vxc_conn_is_guest(const struct vxc_conn *conn);
 /* Moves a guest into a regular slot. Returns false if none is free. */
-bool vxc_conn_take_slot(struct vxc_conn *conn);
+bool vxc_conn_promote_guest(struct vxc_conn *conn);
 /* Exempts a connection, such as a member's, from the connection limits. The owner must limit their
  * number. */
 void vxc_conn_exempt_from_limit(struct vxc_conn *conn);
@@ -84,7 +84,7 @@ struct vxc_conn_peer {
  * vxc_listener_set_reading(). Call it from on_frame or from the loop. */
 void vxc_conn_set_owner(struct vxc_conn *conn, const struct vxc_conn_hooks *hooks, void *user);
 
-void *vxc_conn_user(const struct vxc_conn *conn);
+void *vxc_conn_user_data(const struct vxc_conn *conn);
 uint32_t vxc_conn_id(const struct vxc_conn *conn); /* at least 1, unique per listener */
 /* The remote address for display, such as "127.0.0.1:51234". */
 const char *vxc_conn_address(const struct vxc_conn *conn);
@@ -95,7 +95,7 @@ const struct vxc_tls_stream *vxc_conn_tls(const struct vxc_conn *conn);
 
 /* Whether the connection has an in-process peer instead of a socket. */
 bool vxc_conn_is_local(const struct vxc_conn *conn);
-const char *vxc_conn_acts_as(const struct vxc_conn *conn); /* NULL without an in-process peer */
+const char *vxc_conn_acting_user(const struct vxc_conn *conn); /* NULL without an in-process peer */
 const void *vxc_conn_peer_certificate(const struct vxc_conn *conn);
 const char *vxc_conn_source(const struct vxc_conn *conn);
 
@@ -107,7 +107,7 @@ void vxc_conn_mark_dirty(struct vxc_conn *conn);
 void vxc_conn_allow_fragments(struct vxc_conn *conn);
 /* Like vxc_conn_out(), for one frame that overtakes queued output if fragments are allowed. It
  * replaces an earlier such frame that is still waiting. */
-struct vxc_buffer *vxc_conn_urgent_out(struct vxc_conn *conn);
+struct vxc_buffer *vxc_conn_urgent_frame_buffer(struct vxc_conn *conn);
 /* Whether output waits for space in the socket. */
 bool vxc_conn_is_writing(const struct vxc_conn *conn);
 /* Bytes of frames read so far, including undelivered ones. */
@@ -126,7 +126,7 @@ bool vxc_conn_is_stalled(const struct vxc_conn *conn);
 void vxc_conn_use_bbr_if_distant(struct vxc_conn *conn);
 /* Prevents BBR's periodic pause on a connection that is not limited by the link. Call it at least
  * once per second after vxc_conn_use_bbr_if_distant(). */
-void vxc_conn_avoid_bbr_pause(struct vxc_conn *conn);
+void vxc_conn_skip_bbr_probe_rtt(struct vxc_conn *conn);
 /* Changes how long TCP waits for an acknowledgment before it closes the connection. */
 void vxc_conn_set_ack_timeout(const struct vxc_conn *conn, uint32_t ms);
 /* Whether undelivered input, such as a partial frame, is buffered. */
@@ -147,7 +147,7 @@ void vxc_conn_pause(struct vxc_conn *conn);
 void vxc_conn_resume(struct vxc_conn *conn);
 bool vxc_conn_is_paused(const struct vxc_conn *conn);
 /* Pauses, and delivers the current frame again after the resume. Call it only from on_frame. */
-void vxc_conn_put_back(struct vxc_conn *conn);
+void vxc_conn_pause_and_redeliver_frame(struct vxc_conn *conn);
 
 /* Delivers the frames in input from an in-process peer, and buffers the rest. Requires
  * vxc_conn_is_reading(). */

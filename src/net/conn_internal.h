@@ -14,7 +14,7 @@
 #define VXC_CONN_BACKPRESSURE_BYTES (VXC_CONN_OUTBOUND_BYTES_MAX / 16)
 
 /* How a connection counts against the listener's limits. */
-enum vxc_conn_slot {
+enum vxc_conn_limit_class {
     SLOT_REGULAR, /* counts against connections_max */
     SLOT_DIALED,  /* outgoing; not counted */
     SLOT_GUEST,   /* counts against guests_max */
@@ -35,7 +35,7 @@ enum vxc_conn_backpressure {
 };
 
 /* The transport of a connection (secure.h). */
-enum vxc_conn_channel {
+enum vxc_conn_transport {
     CHANNEL_PLAINTEXT,
     CHANNEL_TLS,      /* frames inside TLS */
     CHANNEL_UNKNOWN,  /* the first bytes will decide */
@@ -43,7 +43,7 @@ enum vxc_conn_channel {
 };
 
 /* Output that precedes `out` and is written in slices (conn_slices.c). */
-struct vxc_conn_slices {
+struct vxc_conn_sliced_output {
     bool enabled;
     struct vxc_buffer head;   /* precedes the next slice: an urgent frame, a fragment's header */
     struct vxc_buffer frames; /* a write in flight may point into it */
@@ -65,10 +65,10 @@ struct vxc_conn {
     uint64_t waiting_since_ms; /* since when a first or partial frame is awaited; 0 = none */
     uint64_t writing_since_ms;
     uint64_t bbr_started_ms; /* 0 = BBR is not in use */
-    enum vxc_conn_slot slot;
+    enum vxc_conn_limit_class slot;
     enum vxc_conn_state state;
     enum vxc_conn_backpressure backpressure;
-    enum vxc_conn_channel channel;
+    enum vxc_conn_transport channel;
     bool paused; /* by the owner */
     bool awaits_writable;
     bool is_put_back;     /* on_frame has asked to get its frame again */
@@ -89,7 +89,7 @@ struct vxc_conn {
     uint64_t written_bytes;          /* total, including the write in flight */
     uint64_t handled_bytes;          /* total size of the delivered frames */
     uint64_t swept_in, swept_out; /* bytes transferred when the timeout check last saw progress */
-    struct vxc_conn_slices slices;
+    struct vxc_conn_sliced_output slices;
 
     struct vxc_conn *next, *previous; /* the listener's list of all connections */
     TAILQ_ENTRY(vxc_conn) guest_link; /* valid while it is a guest and not closing */
@@ -172,7 +172,7 @@ bool vxc_dial_stop(struct vxc_conn *conn);
 /* Frees the attempt, if there is one. */
 void vxc_dial_free(struct vxc_conn *conn);
 /* Reports the established connection to its owner. */
-void vxc_dial_open(struct vxc_conn *conn);
+void vxc_dial_report_established(struct vxc_conn *conn);
 
 /* ---- conn.c ---- */
 /* Updates the listener's total after the connection's buffers have changed. */
@@ -181,7 +181,7 @@ void vxc_conn_update_held_bytes(struct vxc_conn *conn);
 void vxc_conn_close(struct vxc_conn *conn);
 /* Closes the connection immediately, even if it is draining. */
 void vxc_conn_abort(struct vxc_conn *conn, int code, const char *reason);
-void vxc_conn_sweep(struct vxc_conn *conn, uint64_t now_ms);
+void vxc_conn_check_timeouts(struct vxc_conn *conn, uint64_t now_ms);
 /* Since when a partial frame or a write has been waiting; UINT64_MAX if neither is. */
 uint64_t vxc_conn_stuck_since_ms(const struct vxc_conn *conn);
 
@@ -191,7 +191,8 @@ void vxc_conn_flush(struct vxc_conn *conn);
 /* ---- conn_slices.c ---- */
 /* The next bytes for the socket: *head, which the caller empties, and then *body, which is valid
  * until the next call. Both are empty if there are none. */
-int vxc_slices_next(struct vxc_conn *conn, struct vxc_buffer **head, struct vxc_slice *body);
+int vxc_conn_next_output_slice(struct vxc_conn *conn, struct vxc_buffer **head,
+                               struct vxc_slice *body);
 
 /* ---- conn_read.c ---- */
 /* Gets space for the next plaintext input, in the shared buffer or in `pending`. Empty without
@@ -206,7 +207,7 @@ void vxc_conn_deliver_pending(struct vxc_conn *conn);
 void vxc_conn_update_reading(struct vxc_conn *conn);
 /* Schedules the delivery of buffered frames from the event loop. */
 void vxc_conn_schedule_delivery(struct vxc_conn *conn);
-void vxc_conn_run_resumed(struct vxc_listener *listener);
+void vxc_conn_deliver_to_resumed(struct vxc_listener *listener);
 
 /* ---- guests.c ---- */
 /* Makes a connection above connections_max a guest. If guests are disabled, closes it and returns
@@ -216,9 +217,9 @@ void vxc_guests_remove(struct vxc_conn *conn);
 
 /* ---- spares.c ---- */
 /* Empties a buffer. A large one moves to the listener's spares. */
-void vxc_spares_recycle(struct vxc_conn *conn, struct vxc_buffer *buffer);
-void vxc_spares_take(struct vxc_listener *listener, struct vxc_buffer *buffer);
-void vxc_spares_free(struct vxc_listener *listener);
+void vxc_spare_buffers_recycle(struct vxc_conn *conn, struct vxc_buffer *buffer);
+void vxc_spare_buffers_take(struct vxc_listener *listener, struct vxc_buffer *buffer);
+void vxc_spare_buffers_free(struct vxc_listener *listener);
 
 /* ---- listener.c ---- */
 void vxc_listener_enforce_memory_limit(struct vxc_listener *listener);

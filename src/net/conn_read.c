@@ -31,12 +31,12 @@ static bool is_delivery_blocked(const struct vxc_conn *conn)
 }
 
 /* The progress of on_prefetch through a batch of frames. */
-struct prefetch {
+struct prefetch_cursor {
     struct vxc_slice bytes; /* input after the last previewed frame */
     unsigned frames;        /* previewed but not yet delivered */
 };
 
-static void prefetch_frames(struct vxc_conn *conn, struct prefetch *prefetch)
+static void prefetch_frames(struct vxc_conn *conn, struct prefetch_cursor *prefetch)
 {
     const struct vxc_conn_hooks *hooks = conn->hooks;
     struct vxc_frame frame;
@@ -58,7 +58,7 @@ static uint32_t frame_size_max(const struct vxc_conn *conn)
 static size_t deliver_frames(struct vxc_conn *conn, struct vxc_slice bytes)
 {
     struct vxc_listener *l = conn->listener;
-    struct prefetch prefetch = {.bytes = bytes};
+    struct prefetch_cursor prefetch = {.bytes = bytes};
     size_t used = 0;
 
     while (!is_delivery_blocked(conn)) {
@@ -163,7 +163,7 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
 }
 
 /* Replaces the contents of `pending` with the undelivered rest of the input. */
-static void buffer_rest(struct vxc_conn *conn, struct vxc_slice rest)
+static void buffer_undelivered_input(struct vxc_conn *conn, struct vxc_slice rest)
 {
     vxc_buffer_clear(&conn->pending);
     conn->pending_at = 0;
@@ -185,7 +185,7 @@ void vxc_conn_deliver_pending(struct vxc_conn *conn)
 
     conn->pending_at += deliver_frames(conn, bytes);
     if (conn->pending_at == conn->pending.size) {
-        buffer_rest(conn, vxc_slice(NULL, 0));
+        buffer_undelivered_input(conn, vxc_slice(NULL, 0));
     }
 }
 
@@ -203,7 +203,7 @@ void vxc_conn_commit_input(struct vxc_conn *conn, const uint8_t *at, size_t size
         }
         used = deliver_frames(conn, all);
         if (conn->state != CONN_CLOSING) {
-            buffer_rest(conn, vxc_slice(all.data + used, all.size - used));
+            buffer_undelivered_input(conn, vxc_slice(all.data + used, all.size - used));
         }
     } else {
         conn->pending.size += size;
@@ -245,7 +245,7 @@ void vxc_conn_deliver_bytes(struct vxc_conn *conn, struct vxc_slice bytes)
         size_t used = deliver_frames(conn, bytes);
 
         if (conn->state != CONN_CLOSING) {
-            buffer_rest(conn, vxc_slice(bytes.data + used, bytes.size - used));
+            buffer_undelivered_input(conn, vxc_slice(bytes.data + used, bytes.size - used));
         }
     }
 }
@@ -306,7 +306,7 @@ bool vxc_conn_is_paused(const struct vxc_conn *conn)
     return conn->paused;
 }
 
-void vxc_conn_put_back(struct vxc_conn *conn)
+void vxc_conn_pause_and_redeliver_frame(struct vxc_conn *conn)
 {
     conn->is_put_back = true;
     vxc_conn_pause(conn);
@@ -322,7 +322,7 @@ static void on_idle(uv_idle_t *idle)
         (void)uv_idle_stop(idle);
         return;
     }
-    vxc_conn_run_resumed(l);
+    vxc_conn_deliver_to_resumed(l);
 }
 
 void vxc_conn_schedule_delivery(struct vxc_conn *conn)
@@ -345,7 +345,7 @@ void vxc_conn_resume(struct vxc_conn *conn)
     conn->paused = false;
 }
 
-void vxc_conn_run_resumed(struct vxc_listener *l)
+void vxc_conn_deliver_to_resumed(struct vxc_listener *l)
 {
     struct vxc_conn *list = l->resumed;
 

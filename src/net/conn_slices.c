@@ -28,7 +28,7 @@ void vxc_conn_allow_fragments(struct vxc_conn *conn)
 #endif
 }
 
-struct vxc_buffer *vxc_conn_urgent_out(struct vxc_conn *conn)
+struct vxc_buffer *vxc_conn_urgent_frame_buffer(struct vxc_conn *conn)
 {
     if (conn->state != CONN_OPEN) {
         return NULL;
@@ -54,7 +54,7 @@ static size_t whole_frames_size(struct vxc_slice rest)
     return size;
 }
 
-static int next_slice_body(struct vxc_conn_slices *s, struct vxc_slice *body)
+static int next_slice_body(struct vxc_conn_sliced_output *s, struct vxc_slice *body)
 {
     *body = vxc_slice(s->frames.data + s->taken, s->frames.size - s->taken);
     if (s->frame_left == 0 && vxc_frame_size(body->data) > VXC_CONN_SLICE_BYTES) {
@@ -71,14 +71,15 @@ static int next_slice_body(struct vxc_conn_slices *s, struct vxc_slice *body)
     return vxc_frame_put_fragment_header(&s->head, body->size, s->frame_left > 0);
 }
 
-int vxc_slices_next(struct vxc_conn *conn, struct vxc_buffer **head, struct vxc_slice *body)
+int vxc_conn_next_output_slice(struct vxc_conn *conn, struct vxc_buffer **head,
+                               struct vxc_slice *body)
 {
-    struct vxc_conn_slices *s = &conn->slices;
+    struct vxc_conn_sliced_output *s = &conn->slices;
     struct vxc_buffer *encrypted = &conn->listener->tls.encrypted_out;
     int rv;
 
     if (s->taken == s->frames.size) {
-        vxc_spares_recycle(conn, &s->frames);
+        vxc_spare_buffers_recycle(conn, &s->frames);
         vxc_buffer_free(&s->frames);
         s->taken = 0;
         if (conn->out.size > 0) {
@@ -93,7 +94,7 @@ int vxc_slices_next(struct vxc_conn *conn, struct vxc_buffer **head, struct vxc_
         return rv;
     }
     if (encrypted->capacity == 0 && conn->listener->spare_count > 0) {
-        vxc_spares_take(conn->listener, encrypted);
+        vxc_spare_buffers_take(conn->listener, encrypted);
     }
     vxc_buffer_clear(encrypted);
     rv = vxc_tls_encrypt(conn->tls, vxc_buffer_slice(&s->head), encrypted, NULL);

@@ -24,7 +24,7 @@ struct vxc_buffer *vxc_conn_out(struct vxc_conn *conn)
         return NULL;
     }
     if (conn->out.capacity == 0 && conn->listener->spare_count > 0) {
-        vxc_spares_take(conn->listener, &conn->out);
+        vxc_spare_buffers_take(conn->listener, &conn->out);
     }
     return &conn->out;
 }
@@ -128,7 +128,7 @@ void vxc_conn_use_bbr_if_distant(struct vxc_conn *conn)
  * measure the round trip (PROBE_RTT). That adds as much to the replication lag. A sender without a
  * backlog has no queue to drain, so it restarts BBR, which resets that timer and keeps the
  * congestion window. Selecting the current algorithm has no effect, and Reno is always allowed. */
-void vxc_conn_avoid_bbr_pause(struct vxc_conn *conn)
+void vxc_conn_skip_bbr_probe_rtt(struct vxc_conn *conn)
 {
     const uint64_t now_ms = vxc_loop_now_ms(conn->listener->loop);
     struct tcp_info info;
@@ -150,7 +150,7 @@ void vxc_conn_avoid_bbr_pause(struct vxc_conn *conn)
 static void after_flush(struct vxc_conn *conn)
 {
     if (conn->out.size == 0) {
-        vxc_spares_recycle(conn, &conn->out);
+        vxc_spare_buffers_recycle(conn, &conn->out);
     }
     vxc_conn_update_held_bytes(conn);
     if (conn->state == CONN_CLOSING) {
@@ -176,7 +176,7 @@ static void on_written(uv_write_t *request, int status)
     struct vxc_conn *conn = request->data;
 
     conn->writing = false;
-    vxc_spares_recycle(conn, &conn->sending);
+    vxc_spare_buffers_recycle(conn, &conn->sending);
     if (conn->state == CONN_CLOSING) {
         return;
     }
@@ -188,7 +188,7 @@ static void on_written(uv_write_t *request, int status)
     vxc_conn_flush(conn);
 }
 
-static void swap_sending(struct vxc_conn *conn, struct vxc_buffer *out)
+static void swap_with_sending_buffer(struct vxc_conn *conn, struct vxc_buffer *out)
 {
     struct vxc_buffer swap = conn->sending;
 
@@ -202,7 +202,7 @@ static void flush_to_peer(struct vxc_conn *conn)
 {
     size_t at = 0;
 
-    swap_sending(conn, &conn->out);
+    swap_with_sending_buffer(conn, &conn->out);
     conn->written_bytes += conn->sending.size;
     while (conn->state != CONN_CLOSING && at < conn->sending.size) {
         const uint8_t *frame = conn->sending.data + at;
@@ -212,11 +212,11 @@ static void flush_to_peer(struct vxc_conn *conn)
         at += size;
         conn->peer.on_frame(conn->peer.data, vxc_slice(frame, size));
     }
-    vxc_spares_recycle(conn, &conn->sending);
+    vxc_spare_buffers_recycle(conn, &conn->sending);
     after_flush(conn);
 }
 
-static uv_buf_t buf_after(struct vxc_slice bytes, size_t offset)
+static uv_buf_t uv_buf_from_offset(struct vxc_slice bytes, size_t offset)
 {
     union { /* libuv only reads, but uv_buf_t is not const */
         const uint8_t *in;
@@ -229,7 +229,7 @@ static uv_buf_t buf_after(struct vxc_slice bytes, size_t offset)
 /* Empties `head`. Returns false if the write has failed, or is in flight and still needs `body`. */
 static bool write_socket(struct vxc_conn *conn, struct vxc_buffer *head, struct vxc_slice body)
 {
-    uv_buf_t bufs[] = {buf_after(vxc_buffer_slice(head), 0), buf_after(body, 0)};
+    uv_buf_t bufs[] = {uv_buf_from_offset(vxc_buffer_slice(head), 0), uv_buf_from_offset(body, 0)};
     const unsigned count = body.size > 0 ? 2 : 1;
     int rc = uv_try_write((uv_stream_t *)&conn->tcp, bufs, count);
     const size_t sent = rc < 0 ? 0 : (size_t)rc;
@@ -244,9 +244,9 @@ static bool write_socket(struct vxc_conn *conn, struct vxc_buffer *head, struct 
         vxc_buffer_clear(head);
         return true;
     }
-    swap_sending(conn, head);
-    bufs[0] = buf_after(vxc_buffer_slice(&conn->sending), head_sent);
-    bufs[1] = buf_after(body, sent - head_sent);
+    swap_with_sending_buffer(conn, head);
+    bufs[0] = uv_buf_from_offset(vxc_buffer_slice(&conn->sending), head_sent);
+    bufs[1] = uv_buf_from_offset(body, sent - head_sent);
     conn->writing = true;
     conn->writing_since_ms = vxc_loop_now_ms(conn->listener->loop);
     conn->write.data = conn;
@@ -265,7 +265,7 @@ static void write_slices(struct vxc_conn *conn)
     struct vxc_slice body;
 
     do {
-        const int rv = vxc_slices_next(conn, &head, &body);
+        const int rv = vxc_conn_next_output_slice(conn, &head, &body);
 
         if (rv != 0) {
             vxc_conn_abort(conn, rv, "cannot encode or encrypt the output");
@@ -280,7 +280,7 @@ static void write_slices(struct vxc_conn *conn)
 
 void vxc_conn_flush(struct vxc_conn *conn)
 {
-    const struct vxc_conn_slices *slices = &conn->slices;
+    const struct vxc_conn_sliced_output *slices = &conn->slices;
     struct vxc_buffer *out = &conn->out; /* the buffer to write; encrypted with TLS */
 
     if (conn->state == CONN_CLOSING || conn->writing) {

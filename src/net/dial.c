@@ -29,14 +29,14 @@ enum {
 }; /* least connect timeout per address: an intercontinental round trip */
 
 /* A DNS lookup, which outlives the attempt until its poll handle is closed. */
-struct resolution {
+struct dns_lookup {
     struct vxc_lookup lookup;
     uv_poll_t poll; /* data = the connection */
 };
 
 struct vxc_dial {
     uv_connect_t connect;
-    struct resolution *resolution; /* NULL = no lookup in progress */
+    struct dns_lookup *resolution; /* NULL = no lookup in progress */
     char port[6];
     struct vxc_addresses found;
     size_t next; /* index of the next address to try */
@@ -46,12 +46,12 @@ struct vxc_dial {
 
 static void free_resolution(uv_handle_t *handle)
 {
-    vxc_free((char *)handle - offsetof(struct resolution, poll));
+    vxc_free((char *)handle - offsetof(struct dns_lookup, poll));
 }
 
 static int finish_resolution(struct vxc_dial *dial, struct vxc_error *err)
 {
-    struct resolution *resolution = dial->resolution;
+    struct dns_lookup *resolution = dial->resolution;
     int rv;
 
     dial->resolution = NULL;
@@ -159,7 +159,7 @@ static int make_socket(struct vxc_conn *conn, int family)
     return rv;
 }
 
-void vxc_dial_open(struct vxc_conn *conn)
+void vxc_dial_report_established(struct vxc_conn *conn)
 {
     conn->waiting_since_ms = vxc_loop_now_ms(conn->listener->loop);
     conn->user = conn->hooks->on_open(conn->hooks->data, conn);
@@ -191,7 +191,7 @@ static void on_connected(uv_connect_t *connect, int status)
     if (vxc_secure_dial(conn)) {
         vxc_conn_update_reading(conn);
     } else {
-        vxc_dial_open(conn);
+        vxc_dial_report_established(conn);
     }
 }
 
@@ -231,7 +231,7 @@ static void on_lookup_ready(uv_poll_t *poll, int status, int events)
 /* Starts the lookup, and connects immediately if its result is already known. */
 static int resolve_host(struct vxc_conn *conn, const char *host, struct vxc_error *err)
 {
-    struct resolution *resolution = vxc_calloc(1, sizeof *resolution);
+    struct dns_lookup *resolution = vxc_calloc(1, sizeof *resolution);
     int rv;
 
     if (resolution == NULL) {
@@ -280,7 +280,8 @@ void vxc_conn_dialed_address(const struct vxc_conn *conn, char text[VXC_DIALED_T
                    host, ntohs(peer.ipv4.sin_port)); /* same offset in IPv4 and IPv6 */
 }
 
-static bool is_numeric(const struct vxc_endpoint *endpoint, struct sockaddr_storage *address)
+static bool parse_numeric_endpoint(const struct vxc_endpoint *endpoint,
+                                   struct sockaddr_storage *address)
 {
     int port = (int)strtol(endpoint->port, NULL, 10); /* validated by the parser */
 
@@ -324,7 +325,7 @@ int vxc_listener_dial(struct vxc_listener *l, const char *address, uint32_t ack_
     }
     conn->dial->ack_timeout_ms = ack_timeout_ms;
     memcpy(conn->dial->port, endpoint.port, sizeof conn->dial->port);
-    if (is_numeric(&endpoint, &numeric)) {
+    if (parse_numeric_endpoint(&endpoint, &numeric)) {
         connect_to(conn, (const struct sockaddr *)&numeric);
     } else if ((rv = resolve_host(conn, endpoint.host, &failure)) != 0) {
         vxc_conn_abort(conn, rv, failure.text);

@@ -16,7 +16,7 @@ void vxc_guests_remove(struct vxc_conn *conn)
     conn->listener->guest_count--;
 }
 
-bool vxc_conn_take_slot(struct vxc_conn *conn)
+bool vxc_conn_promote_guest(struct vxc_conn *conn)
 {
     struct vxc_listener *l = conn->listener;
 

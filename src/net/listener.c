@@ -73,7 +73,7 @@ void vxc_listener_sweep(struct vxc_listener *l)
     uint64_t now_ms = vxc_loop_now_ms(l->loop);
     struct vxc_conn *next;
 
-    bool late = vxc_loop_gap_pause(l->swept_ms, now_ms, VXC_LISTENER_PAUSE_MS) != 0;
+    bool late = vxc_loop_gap_if_over_limit(l->swept_ms, now_ms, VXC_LISTENER_PAUSE_MS) != 0;
 
     l->swept_ms = now_ms;
     if (late) {
@@ -81,12 +81,12 @@ void vxc_listener_sweep(struct vxc_listener *l)
     }
     for (struct vxc_conn *c = l->conns; c != NULL; c = next) {
         next = c->next;
-        if (!vxc_secure_is_queued(c)) {
-            vxc_conn_sweep(c, now_ms);
+        if (!vxc_secure_handshake_is_queued(c)) {
+            vxc_conn_check_timeouts(c, now_ms);
         }
     }
     if (!l->spare_taken) {
-        vxc_spares_free(l);
+        vxc_spare_buffers_free(l);
     }
     l->spare_taken = false;
 }
@@ -195,7 +195,7 @@ int vxc_listener_attach(struct vxc_listener *l, const struct vxc_conn_peer *peer
     return vxc_conn_start_local(l, peer, conn);
 }
 
-uint64_t vxc_listener_silent_total(const struct vxc_listener *l)
+uint64_t vxc_listener_timed_out_total(const struct vxc_listener *l)
 {
     return l->silent_total;
 }
@@ -205,7 +205,7 @@ uint16_t vxc_listener_port(const struct vxc_listener *l)
     return l->port;
 }
 
-uint64_t vxc_listener_held_bytes(const struct vxc_listener *l)
+uint64_t vxc_listener_buffered_bytes(const struct vxc_listener *l)
 {
     return l->held_bytes;
 }
@@ -320,7 +320,7 @@ void vxc_listener_free_if_closed(struct vxc_listener *l)
 {
     if (l->closing && l->handles == 0 && l->count == 0) {
         vxc_secure_free(l);
-        vxc_spares_free(l);
+        vxc_spare_buffers_free(l);
         vxc_free(l->scratch);
         vxc_free(l);
     }

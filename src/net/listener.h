@@ -55,9 +55,9 @@ uint32_t vxc_listener_count(const struct vxc_listener *listener);
 /* Connections refused for lack of a slot or of memory. */
 uint64_t vxc_listener_refused_total(const struct vxc_listener *listener);
 /* connections closed by a timeout */
-uint64_t vxc_listener_silent_total(const struct vxc_listener *listener);
+uint64_t vxc_listener_timed_out_total(const struct vxc_listener *listener);
 /* Memory for undelivered input and unsent output; limited by held_bytes_max. */
-uint64_t vxc_listener_held_bytes(const struct vxc_listener *listener);
+uint64_t vxc_listener_buffered_bytes(const struct vxc_listener *listener);
 
 /* Opens a connection to an in-process peer. on_can_feed may be called before this returns.
  * VXC_ELIMIT: connections_max is reached. VXC_ECLOSED: the listener is stopped. VXC_ENOMEM. */

@@ -10,7 +10,7 @@
 #include <stdbool.h>
 #include <uv.h>
 
-struct source {
+struct event_source {
     union {
         uv_handle_t handle;
         uv_poll_t poll;
@@ -19,7 +19,7 @@ struct source {
     } uv;
     void (*cb)(void *data);
     void *data;
-    struct source *next;
+    struct event_source *next;
 };
 
 struct vxc_loop {
@@ -34,7 +34,7 @@ struct vxc_loop {
     uint64_t wait_began_ms;
     int wait_ms; /* timeout of the current wait; -1 = none */
     bool polled_again;
-    struct source *sources;
+    struct event_source *sources;
 };
 
 static void run_turn(struct vxc_loop *loop);
@@ -66,9 +66,9 @@ static void on_check(uv_check_t *check)
 {
     struct vxc_loop *loop = check->data;
     uint64_t now_ms = uv_now(&loop->uv);
-    bool overslept =
-        loop->wait_ms >= 0 && vxc_loop_gap_pause(loop->wait_began_ms, now_ms,
-                                                 (uint64_t)loop->wait_ms + VXC_LOOP_PAUSE_MS) != 0;
+    bool overslept = loop->wait_ms >= 0 &&
+                     vxc_loop_gap_if_over_limit(loop->wait_began_ms, now_ms,
+                                                (uint64_t)loop->wait_ms + VXC_LOOP_PAUSE_MS) != 0;
 
     if (overslept && !loop->polled_again) {
         loop->polled_again = true;
@@ -156,7 +156,7 @@ void vxc_loop_free(struct vxc_loop *loop)
     uv_close((uv_handle_t *)&loop->timer, on_source_closed);
     uv_close((uv_handle_t *)&loop->idle, on_source_closed);
     uv_close((uv_handle_t *)&loop->wake, on_source_closed);
-    for (struct source *s = loop->sources; s != NULL; s = s->next) {
+    for (struct event_source *s = loop->sources; s != NULL; s = s->next) {
         uv_close(&s->uv.handle, on_source_closed);
     }
     while (uv_run(&loop->uv, UV_RUN_DEFAULT) != 0) {
@@ -164,7 +164,7 @@ void vxc_loop_free(struct vxc_loop *loop)
     }
     vxc_check(uv_loop_close(&loop->uv) == 0);
     while (loop->sources != NULL) {
-        struct source *s = loop->sources;
+        struct event_source *s = loop->sources;
         loop->sources = s->next;
         vxc_free(s);
     }
@@ -178,9 +178,9 @@ void vxc_loop_on_turn(struct vxc_loop *loop, vxc_loop_turn_cb cb, void *data)
     (void)uv_idle_start(&loop->idle, on_idle); /* runs the first turn immediately */
 }
 
-static struct source *create_source(struct vxc_loop *loop, void (*cb)(void *data), void *data)
+static struct event_source *create_source(struct vxc_loop *loop, void (*cb)(void *data), void *data)
 {
-    struct source *s = vxc_calloc(1, sizeof *s);
+    struct event_source *s = vxc_calloc(1, sizeof *s);
 
     if (s != NULL) {
         s->cb = cb;
@@ -191,7 +191,7 @@ static struct source *create_source(struct vxc_loop *loop, void (*cb)(void *data
 }
 
 /* Links a source whose handle is live, or frees it after a failed init. */
-static int link_source(struct vxc_loop *loop, struct source *s, int rv)
+static int link_source(struct vxc_loop *loop, struct event_source *s, int rv)
 {
     if (rv != 0) {
         vxc_free(s);
@@ -205,7 +205,7 @@ static int link_source(struct vxc_loop *loop, struct source *s, int rv)
 
 static void on_readable(uv_poll_t *poll, int status, int events)
 {
-    struct source *s = poll->data;
+    struct event_source *s = poll->data;
 
     (void)status; /* the reader gets any error from its read */
     (void)events;
@@ -214,7 +214,7 @@ static void on_readable(uv_poll_t *poll, int status, int events)
 
 int vxc_loop_watch(struct vxc_loop *loop, int descriptor, void (*cb)(void *data), void *data)
 {
-    struct source *s = create_source(loop, cb, data);
+    struct event_source *s = create_source(loop, cb, data);
     int rv;
 
     if (s == NULL) {
@@ -231,8 +231,8 @@ static void free_source(uv_handle_t *handle)
 
 void vxc_loop_unwatch(struct vxc_loop *loop, int descriptor)
 {
-    for (struct source **at = &loop->sources; *at != NULL; at = &(*at)->next) {
-        struct source *s = *at;
+    for (struct event_source **at = &loop->sources; *at != NULL; at = &(*at)->next) {
+        struct event_source *s = *at;
         uv_os_fd_t watched;
 
         if (s->uv.handle.type == UV_POLL && uv_fileno(&s->uv.handle, &watched) == 0 &&
@@ -246,7 +246,7 @@ void vxc_loop_unwatch(struct vxc_loop *loop, int descriptor)
 
 static void on_signal(uv_signal_t *signal, int number)
 {
-    struct source *s = signal->data;
+    struct event_source *s = signal->data;
 
     (void)number;
     s->cb(s->data);
@@ -254,7 +254,7 @@ static void on_signal(uv_signal_t *signal, int number)
 
 int vxc_loop_signal(struct vxc_loop *loop, int signal_number, void (*cb)(void *data), void *data)
 {
-    struct source *s = create_source(loop, cb, data);
+    struct event_source *s = create_source(loop, cb, data);
     int rv;
 
     if (s == NULL) {
@@ -273,14 +273,14 @@ int vxc_loop_signal(struct vxc_loop *loop, int signal_number, void (*cb)(void *d
 
 static void on_interval(uv_timer_t *timer)
 {
-    struct source *s = timer->data;
+    struct event_source *s = timer->data;
 
     s->cb(s->data);
 }
 
 int vxc_loop_every(struct vxc_loop *loop, uint64_t interval_ms, void (*cb)(void *data), void *data)
 {
-    struct source *s = create_source(loop, cb, data);
+    struct event_source *s = create_source(loop, cb, data);
     int rv;
 
     if (s == NULL) {

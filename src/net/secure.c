@@ -29,7 +29,8 @@ static bool buffer_input(struct vxc_conn *conn, struct vxc_slice bytes)
 /* ---- plaintext on a TLS port ---- */
 
 /* Appends the error in the protocol of the request, legacy or current. */
-static int put_refusal(struct vxc_conn *conn, const struct vxc_frame *frame, const char *text)
+static int append_error_reply(struct vxc_conn *conn, const struct vxc_frame *frame,
+                              const char *text)
 {
     struct vxc_message m = {.kind = VXC_KIND_ERROR_REPLY};
     struct vxc_buffer *out = vxc_conn_out(conn);
@@ -55,7 +56,7 @@ static void refuse_plaintext(struct vxc_conn *conn, struct vxc_slice all)
         return; /* the client reads only after sending the whole frame */
     }
     conn->channel = CHANNEL_PLAINTEXT;
-    rv = rv != 0 ? rv : put_refusal(conn, &frame, PLAINTEXT_REFUSED);
+    rv = rv != 0 ? rv : append_error_reply(conn, &frame, PLAINTEXT_REFUSED);
     vxc_conn_disconnect(conn, rv != 0 ? rv : VXC_EUNSUPPORTED,
                         "plaintext connection to a port that requires TLS", rv == 0);
 }
@@ -63,10 +64,10 @@ static void refuse_plaintext(struct vxc_conn *conn, struct vxc_slice all)
 /* ---- the handshake ---- */
 
 /* Queues the complete TLS records in `pending` as the next step, unless a step is in progress. */
-static void queue_step(struct vxc_conn *conn)
+static void queue_handshake_step(struct vxc_conn *conn)
 {
     struct vxc_handshake *handshake = conn->handshake;
-    const size_t whole = vxc_tls_whole_records(vxc_buffer_slice(&conn->pending));
+    const size_t whole = vxc_tls_complete_records_size(vxc_buffer_slice(&conn->pending));
     const bool begins = conn->slot == SLOT_DIALED && handshake->steps == 0;
 
     if (conn->pending.size > VXC_TLS_HANDSHAKE_SIZE_MAX - handshake->size) {
@@ -91,7 +92,7 @@ static void queue_step(struct vxc_conn *conn)
     }
     handshake->size += whole;
     if (handshake->steps == 0 && !begins) {
-        handshake->priority = vxc_tls_claims_membership(vxc_buffer_slice(&handshake->in))
+        handshake->priority = vxc_tls_hello_has_member_alpn(vxc_buffer_slice(&handshake->in))
                                   ? HANDSHAKE_MEMBER
                                   : HANDSHAKE_CLIENT;
     }
@@ -99,7 +100,7 @@ static void queue_step(struct vxc_conn *conn)
     vxc_handshake_worker_add(conn->listener->tls.worker, handshake);
 }
 
-bool vxc_secure_is_queued(const struct vxc_conn *conn)
+bool vxc_secure_handshake_is_queued(const struct vxc_conn *conn)
 {
     return conn->handshake != NULL && conn->handshake->state != HANDSHAKE_IDLE &&
            !VXC_PLANTED(handshake_times_out_in_queue);
@@ -114,10 +115,10 @@ static void begin_handshake(struct vxc_conn *conn)
     }
     conn->handshake->conn = conn;
     conn->channel = CHANNEL_HANDSHAKE;
-    queue_step(conn);
+    queue_handshake_step(conn);
 }
 
-static bool on_begin(void *data, struct vxc_handshake *handshake)
+static bool on_handshake_step_begin(void *data, struct vxc_handshake *handshake)
 {
     struct vxc_listener *l = data;
     struct vxc_conn *conn = handshake->conn;
@@ -137,7 +138,7 @@ static bool on_begin(void *data, struct vxc_handshake *handshake)
 
 /* A step's output is so small that the kernel accepts all of it, unless the remote side is not
  * reading. */
-static bool send_step(struct vxc_conn *conn, struct vxc_slice bytes)
+static bool send_handshake_output(struct vxc_conn *conn, struct vxc_slice bytes)
 {
     union {
         const uint8_t *in;
@@ -193,7 +194,7 @@ static void finish_handshake(struct vxc_conn *conn)
     vxc_handshake_worker_drop(l->tls.worker, handshake);
     conn->channel = CHANNEL_TLS;
     if (conn->slot == SLOT_DIALED) {
-        vxc_dial_open(conn);
+        vxc_dial_report_established(conn);
     }
     if (conn->state == CONN_OPEN && rest.size > 0) {
         decrypt_and_deliver(conn, rest);
@@ -203,10 +204,10 @@ static void finish_handshake(struct vxc_conn *conn)
     }
 }
 
-static void on_step(void *data, struct vxc_handshake *handshake)
+static void on_handshake_step_done(void *data, struct vxc_handshake *handshake)
 {
     struct vxc_conn *conn = handshake->conn;
-    const bool sent = send_step(conn, vxc_buffer_slice(&handshake->out));
+    const bool sent = send_handshake_output(conn, vxc_buffer_slice(&handshake->out));
 
     (void)data;
     vxc_buffer_clear(&handshake->out);
@@ -221,7 +222,7 @@ static void on_step(void *data, struct vxc_handshake *handshake)
     } else if (handshake->code == 0) {
         finish_handshake(conn);
     } else {
-        queue_step(conn);
+        queue_handshake_step(conn);
     }
     if (conn->state != CONN_CLOSING) {
         vxc_conn_update_held_bytes(conn);
@@ -232,7 +233,7 @@ static void on_step(void *data, struct vxc_handshake *handshake)
 
 static void refuse_tls(struct vxc_conn *conn)
 {
-    (void)send_step(conn, vxc_tls_version_alert); /* best effort */
+    (void)send_handshake_output(conn, vxc_tls_version_alert); /* best effort */
     vxc_conn_abort(conn, VXC_EPROTO, "TLS connection to a port without TLS");
 }
 
@@ -250,7 +251,7 @@ static void detect_transport(struct vxc_conn *conn, struct vxc_slice bytes)
         }
         all = vxc_buffer_slice(&conn->pending);
     }
-    detected = vxc_tls_detect(all);
+    detected = vxc_tls_detect_client_hello(all);
     if (detected == VXC_TLS_IS_PLAINTEXT && (l->tls.server == NULL || l->tls.allows_plaintext)) {
         conn->channel = CHANNEL_PLAINTEXT;
         if (l->tls.server != NULL) {
@@ -286,7 +287,7 @@ void vxc_secure_read(struct vxc_conn *conn, struct vxc_slice bytes)
         detect_transport(conn, bytes);
     } else if (buffer_input(conn, bytes)) {
         conn->handshake->is_refused |= vxc_tls_is_alert(vxc_buffer_slice(&conn->pending));
-        queue_step(conn);
+        queue_handshake_step(conn);
     }
     if (conn->state != CONN_CLOSING) {
         vxc_conn_update_held_bytes(conn);
@@ -310,17 +311,17 @@ struct vxc_buffer *vxc_secure_encrypt(struct vxc_conn *conn)
         }
         return NULL;
     }
-    vxc_spares_recycle(conn, &l->tls.encrypted_out);
+    vxc_spare_buffers_recycle(conn, &l->tls.encrypted_out);
     if (l->tls.encrypted_out.capacity < conn->out.size && l->spare_count > 0) {
         vxc_buffer_free(&l->tls.encrypted_out);
-        vxc_spares_take(l, &l->tls.encrypted_out);
+        vxc_spare_buffers_take(l, &l->tls.encrypted_out);
     }
     rv = vxc_tls_encrypt(conn->tls, vxc_buffer_slice(&conn->out), &l->tls.encrypted_out, &err);
     if (rv != 0) {
         vxc_conn_abort(conn, rv, err.text);
         return NULL;
     }
-    vxc_spares_recycle(conn, &conn->out);
+    vxc_spare_buffers_recycle(conn, &conn->out);
     return &l->tls.encrypted_out;
 }
 
@@ -399,8 +400,10 @@ static void on_worker_closed(void *data)
 
 static int start_handshake_worker(struct vxc_listener *l, struct vxc_error *err)
 {
-    const struct vxc_handshake_worker_hooks hooks = {
-        .data = l, .on_begin = on_begin, .on_step = on_step, .on_closed = on_worker_closed};
+    const struct vxc_handshake_worker_hooks hooks = {.data = l,
+                                                     .on_begin = on_handshake_step_begin,
+                                                     .on_step = on_handshake_step_done,
+                                                     .on_closed = on_worker_closed};
     int rv;
 
     l->tls.encrypted_in = vxc_malloc(VXC_CONN_READ_SIZE);

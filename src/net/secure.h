@@ -28,6 +28,6 @@ void vxc_secure_free(struct vxc_listener *listener);
 
 /* Whether the connection's handshake waits for this node. That time does not count toward its
  * timeouts. */
-bool vxc_secure_is_queued(const struct vxc_conn *conn);
+bool vxc_secure_handshake_is_queued(const struct vxc_conn *conn);
 
 #endif

@@ -9,7 +9,7 @@ enum { KEEP_BUFFER_MIN = 512, KEEP_BUFFER_MAX = 64 * 1024, KEEP_TOTAL_MAX = 8 * 
 
 /* Allocating and freeing the memory for a large reply takes longer than sending it. A small buffer
  * stays with its connection. */
-void vxc_spares_recycle(struct vxc_conn *conn, struct vxc_buffer *buffer)
+void vxc_spare_buffers_recycle(struct vxc_conn *conn, struct vxc_buffer *buffer)
 {
     struct vxc_listener *l = conn->listener;
 
@@ -31,14 +31,14 @@ void vxc_spares_recycle(struct vxc_conn *conn, struct vxc_buffer *buffer)
     vxc_buffer_init(buffer);
 }
 
-void vxc_spares_take(struct vxc_listener *l, struct vxc_buffer *buffer)
+void vxc_spare_buffers_take(struct vxc_listener *l, struct vxc_buffer *buffer)
 {
     *buffer = l->spares[--l->spare_count];
     l->spare_bytes -= buffer->capacity;
     l->spare_taken = true;
 }
 
-void vxc_spares_free(struct vxc_listener *l)
+void vxc_spare_buffers_free(struct vxc_listener *l)
 {
     while (l->spare_count > 0) {
         vxc_buffer_free(&l->spares[--l->spare_count]);

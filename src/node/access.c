@@ -12,7 +12,7 @@ void vxc_node_warn_about_auth(struct vxc_node *n)
         vxc_logger_event(&n->logger, VXC_LOGGED_AUTH_NOT_REQUIRED,
                          "why=\"the cluster has users, but implicit access is enabled\" "
                          "do=\"start vxcd with --require-auth\"");
-    } else if (n->options.require_auth && !vxc_node_is_secure(n) && !vxc_fsm_has_users(n->fsm) &&
+    } else if (n->options.require_auth && !vxc_node_uses_tls(n) && !vxc_fsm_has_users(n->fsm) &&
                vxc_replica_is_ready(n->replica)) {
         n->warned_about_auth = true;
         vxc_logger_event(&n->logger, VXC_LOGGED_AUTH_IMPOSSIBLE,

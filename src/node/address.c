@@ -22,7 +22,7 @@
 /* ---- recorded address ---- */
 
 /* Reads this node's address from the member table. */
-static bool read_own_entry(const struct vxc_node *n, struct vxc_endpoint *endpoint)
+static bool read_own_member_address(const struct vxc_node *n, struct vxc_endpoint *endpoint)
 {
     struct vxc_member_view member;
 
@@ -39,7 +39,7 @@ static bool has_peers(const struct vxc_node *n)
 
 uint16_t vxc_node_port(const struct vxc_node *n)
 {
-    const char *configured = vxc_cluster_spec_address(&n->founding.spec, n->options.node_id);
+    const char *configured = vxc_cluster_address_list_find(&n->founding.spec, n->options.node_id);
     struct vxc_endpoint own;
     uint16_t port;
 
@@ -53,7 +53,8 @@ uint16_t vxc_node_port(const struct vxc_node *n)
         return 0;
     }
     port = vxc_identity_read_port(&n->identity);
-    return port == 0 && read_own_entry(n, &own) ? (uint16_t)strtoul(own.port, NULL, 10) : port;
+    return port == 0 && read_own_member_address(n, &own) ? (uint16_t)strtoul(own.port, NULL, 10)
+                                                         : port;
 }
 
 /* ---- a node that listens on all addresses ---- */
@@ -97,7 +98,7 @@ static bool format_host(const struct sockaddr *address, char host[INET6_ADDRSTRL
 }
 
 /* The addresses of this machine's networks, without loopback. */
-struct networks {
+struct host_address_search {
     int family;
     char preferred[IF_NAMESIZE]; /* interface with the default route */
     char host[INET6_ADDRSTRLEN]; /* the address to advertise; "" = none */
@@ -105,7 +106,7 @@ struct networks {
     bool is_preferred;
 };
 
-static void consider_interface(struct networks *n, const struct ifaddrs *at)
+static void consider_interface_address(struct host_address_search *n, const struct ifaddrs *at)
 {
     char host[INET6_ADDRSTRLEN];
     bool preferred;
@@ -124,9 +125,9 @@ static void consider_interface(struct networks *n, const struct ifaddrs *at)
 }
 
 /* Sets `host` to "" if there are several networks and none has the default route. */
-static void guess_host(const char *wildcard, char host[INET6_ADDRSTRLEN])
+static void guess_advertised_host(const char *wildcard, char host[INET6_ADDRSTRLEN])
 {
-    struct networks n = {.family = AF_INET}; /* a socket on :: also accepts IPv4 */
+    struct host_address_search n = {.family = AF_INET}; /* a socket on :: also accepts IPv4 */
     struct ifaddrs *list = NULL;
 
     (void)snprintf(host, INET6_ADDRSTRLEN, "%s", "127.0.0.1");
@@ -135,12 +136,12 @@ static void guess_host(const char *wildcard, char host[INET6_ADDRSTRLEN])
     }
     read_default_interface(n.preferred);
     for (const struct ifaddrs *at = list; at != NULL; at = at->ifa_next) {
-        consider_interface(&n, at);
+        consider_interface_address(&n, at);
     }
     if (n.count == 0 && strchr(wildcard, ':') != NULL) {
         n.family = AF_INET6;
         for (const struct ifaddrs *at = list; at != NULL; at = at->ifa_next) {
-            consider_interface(&n, at);
+            consider_interface_address(&n, at);
         }
     }
     freeifaddrs(list);
@@ -181,12 +182,12 @@ static void guess_address(struct vxc_node *n, uint16_t port)
     char host[INET6_ADDRSTRLEN];
 
     n->advertised_is_guess = true;
-    if (read_own_entry(n, &own) && strtoul(own.port, NULL, 10) == port &&
+    if (read_own_member_address(n, &own) && strtoul(own.port, NULL, 10) == port &&
         (!vxc_host_is_numeric(own.host) || is_local_address(own.host))) {
         format_address(own.host, port, n->advertised);
         return;
     }
-    guess_host(n->options.host, host);
+    guess_advertised_host(n->options.host, host);
     if (host[0] != '\0') {
         format_address(host, port, n->advertised);
         vxc_logger_event(&n->logger, VXC_LOGGED_ADDRESS_GUESSED,
@@ -208,7 +209,7 @@ static void warn_if_unreachable(struct vxc_node *n)
 {
     struct vxc_endpoint own;
 
-    if (has_peers(n) && vxc_host_is_loopback(n->options.host) && read_own_entry(n, &own) &&
+    if (has_peers(n) && vxc_host_is_loopback(n->options.host) && read_own_member_address(n, &own) &&
         vxc_host_is_numeric(own.host) && !vxc_host_is_loopback(own.host)) {
         vxc_logger_event(&n->logger, VXC_LOGGED_ADDRESS_HIDDEN,
                          "why=\"node %" PRIu64 " is registered at %s, but listens on %s, which "
@@ -222,7 +223,7 @@ static void warn_if_unreachable(struct vxc_node *n)
 void vxc_node_find_address(struct vxc_node *n)
 {
     const char *host = n->options.host;
-    const char *configured = vxc_cluster_spec_address(&n->founding.spec, n->options.node_id);
+    const char *configured = vxc_cluster_address_list_find(&n->founding.spec, n->options.node_id);
     const uint16_t port = vxc_listener_port(n->listener);
 
     (void)snprintf(n->address, sizeof n->address,

@@ -23,7 +23,7 @@ const uint8_t *vxc_node_cluster_id(const struct vxc_node *n)
                : vxc_founding_cluster_id(&n->founding);
 }
 
-int vxc_node_bind_vote(struct vxc_node *n, struct vxc_error *err)
+int vxc_node_bind_vote_to_cluster_id(struct vxc_node *n, struct vxc_error *err)
 {
     const uint8_t *id = vxc_fsm_cluster_id(n->fsm);
     int rv;
@@ -33,11 +33,12 @@ int vxc_node_bind_vote(struct vxc_node *n, struct vxc_error *err)
     }
     n->founding.stored.has_cluster_id = true;
     memcpy(n->founding.stored.cluster_id, id, VXC_CLUSTER_ID_SIZE);
-    rv = vxc_founding_check_pin(&n->founding, err);
-    rv = rv != 0 ? rv : vxc_vote_bind(n->vote, vxc_load_u64(id), vxc_load_u64(id + 8), err);
+    rv = vxc_founding_check_cluster_id_option(&n->founding, err);
+    rv = rv != 0 ? rv
+                 : vxc_vote_bind_cluster_id(n->vote, vxc_load_u64(id), vxc_load_u64(id + 8), err);
     n->vote_bound = rv == 0;
     if (n->vote_bound) {
-        vxc_node_forget_discovery(n);
+        vxc_node_delete_discovery_file(n);
     }
     return rv;
 }
@@ -50,7 +51,7 @@ const char *vxc_node_address_of(void *data, uint64_t node_id)
     return n->cluster == NULL ? "" : vxc_cluster_address(n->cluster, node_id);
 }
 
-static void on_peer(void *data, struct vxc_conn *conn, const struct vxc_frame *first)
+static void on_peer_connection(void *data, struct vxc_conn *conn, const struct vxc_frame *first)
 {
     struct vxc_node *n = data;
 
@@ -69,22 +70,22 @@ static void write_status(void *data, struct vxc_buffer *out)
 bool vxc_node_refuses_anonymous(const struct vxc_node *n)
 {
     return n->options.require_auth ||
-           (vxc_node_is_secure(n) && !vxc_host_is_loopback(n->options.host) &&
+           (vxc_node_uses_tls(n) && !vxc_host_is_loopback(n->options.host) &&
             !vxc_config_is_plaintext(&n->options));
 }
 
-static uint8_t version_of(void *data, uint64_t node_id)
+static uint8_t member_protocol_version(void *data, uint64_t node_id)
 {
     const struct vxc_node *n = data;
 
-    return n->cluster != NULL ? vxc_cluster_version_of(n->cluster, node_id) : 0;
+    return n->cluster != NULL ? vxc_cluster_member_protocol_version(n->cluster, node_id) : 0;
 }
 
 static bool members_support_version(void *data, uint8_t version)
 {
     const struct vxc_node *n = data;
 
-    return n->cluster != NULL && vxc_cluster_version(n->cluster) >= version;
+    return n->cluster != NULL && vxc_cluster_common_protocol_version(n->cluster) >= version;
 }
 
 static bool certificate_of(void *data, struct vxc_conn *conn,
@@ -98,11 +99,11 @@ static bool certificate_of(void *data, struct vxc_conn *conn,
         *certificate = *given;
         return true;
     }
-    if (tls == NULL || !vxc_tls_stream_has_peer(tls)) {
+    if (tls == NULL || !vxc_tls_stream_has_peer_certificate(tls)) {
         return false;
     }
-    vxc_tls_stream_names(tls, certificate->names, sizeof certificate->names);
-    certificate->problem = vxc_tls_stream_problem(tls);
+    vxc_tls_stream_peer_names(tls, certificate->names, sizeof certificate->names);
+    certificate->problem = vxc_tls_stream_certificate_error(tls);
     if (!vxc_tls_stream_fingerprint(tls, certificate->fingerprint) ||
         !vxc_tls_stream_key_fingerprint(tls, certificate->key)) {
         certificate->problem = "the node ran out of memory while checking it";
@@ -125,11 +126,11 @@ int vxc_node_create_gateway(struct vxc_node *n, struct vxc_error *err)
         .status = write_status,
         .snapshots = n->snapshots,
         .address_of = vxc_node_address_of,
-        .on_peer = n->options.peers_refusal == NULL ? on_peer : NULL,
+        .on_peer = n->options.peers_refusal == NULL ? on_peer_connection : NULL,
         .peers_refusal = n->options.peers_refusal,
         .members_support_version = members_support_version,
-        .held_format = vxc_node_held_format(n),
-        .version_of = version_of,
+        .held_format = vxc_node_state_format_limit(n),
+        .version_of = member_protocol_version,
         .site_of = vxc_node_site_of,
         .certificate_of = certificate_of,
         .admin_name = n->options.admin_name,
@@ -183,7 +184,7 @@ static void log_role(struct vxc_node *n)
     }
 }
 
-static void on_role(void *data)
+static void on_role_changed(void *data)
 {
     struct vxc_node *n = data;
 
@@ -191,9 +192,9 @@ static void on_role(void *data)
     vxc_gateway_on_role(n->gateway);
 }
 
-static void on_reads(void *data, uint64_t round, int code)
+static void on_read_round_done(void *data, uint64_t round, int code)
 {
-    vxc_gateway_on_reads(((struct vxc_node *)data)->gateway, round, code);
+    vxc_gateway_on_read_round(((struct vxc_node *)data)->gateway, round, code);
 }
 
 static void on_failover(void *data, const struct vxc_error *err,
@@ -203,7 +204,8 @@ static void on_failover(void *data, const struct vxc_error *err,
 }
 
 /* Gets a member's --site and --expect. A sole voter becomes primary before n->cluster exists. */
-static void member_options(void *data, uint64_t node_id, const char **site, uint32_t *expect)
+static void get_member_site_and_expect(void *data, uint64_t node_id, const char **site,
+                                       uint32_t *expect)
 {
     const struct vxc_node *n = data;
     struct vxc_member_view row;
@@ -211,22 +213,23 @@ static void member_options(void *data, uint64_t node_id, const char **site, uint
     if (node_id == n->options.node_id) {
         *site = n->options.site[0] != '\0' ? n->options.site : *site;
         *expect = (uint32_t)n->options.expect;
-    } else if (n->cluster != NULL && vxc_cluster_version_of(n->cluster, node_id) != 0) {
+    } else if (n->cluster != NULL &&
+               vxc_cluster_member_protocol_version(n->cluster, node_id) != 0) {
         *site = vxc_cluster_site(n->cluster, node_id);
-        *expect = vxc_cluster_expect_of(n->cluster, node_id);
+        *expect = vxc_cluster_member_expected_voters(n->cluster, node_id);
     } else if (vxc_fsm_member(n->fsm, node_id, &row) != 0 || row.incarnation == 0) {
         *site = "";
     }
 }
 
-static void on_log(void *data)
+static void on_log_fd_readable(void *data)
 {
-    vxc_replica_on_log(((struct vxc_node *)data)->replica);
+    vxc_replica_on_log_fd_readable(((struct vxc_node *)data)->replica);
 }
 
-static void on_store(void *data)
+static void on_store_fd_readable(void *data)
 {
-    vxc_replica_on_store(((struct vxc_node *)data)->replica);
+    vxc_replica_on_store_fd_readable(((struct vxc_node *)data)->replica);
 }
 
 int vxc_node_start_replica(struct vxc_node *n, struct vxc_error *err)
@@ -247,34 +250,36 @@ int vxc_node_start_replica(struct vxc_node *n, struct vxc_error *err)
         .heartbeat_ms = (uint32_t)n->options.heartbeat_ms,
         .apply_each = n->options.apply_each,
         .sites = true,
-        .may_roll_back = vxc_node_held_format(n) != 0,
+        .may_roll_back = vxc_node_state_format_limit(n) != 0,
         .quota_bytes = n->options.state_quota_mib * VXC_MIB,
         .retention_bytes = n->options.log_retention_mib * VXC_MIB,
         .has_backups = n->backups != NULL,
         .data = n,
-        .get_member_options = member_options,
+        .get_member_options = get_member_site_and_expect,
         .on_result = on_result,
         .on_event = on_event,
-        .on_role = on_role,
-        .on_reads = on_reads,
-        .on_snapshot_needed = vxc_node_on_snapshot_wanted,
-        .on_install = vxc_node_on_install,
-        .on_discard = vxc_node_on_discard,
+        .on_role = on_role_changed,
+        .on_reads = on_read_round_done,
+        .on_snapshot_needed = vxc_node_on_peer_needs_snapshot,
+        .on_install = vxc_node_on_snapshot_offered,
+        .on_discard = vxc_node_on_discard_entries,
         .on_corrupt_state = vxc_node_on_corrupt_state,
         .on_failover = on_failover,
         .budget = &n->budget,
     };
     int rv;
 
-    vxc_founding_configure(&n->founding, &initial, &options);
-    vxc_table_set_meter(n->table, vxc_stall_meter_system());
+    vxc_founding_set_replica_options(&n->founding, &initial, &options);
+    vxc_table_set_stall_meter(n->table, vxc_stall_meter_from_page_faults());
     rv = vxc_replica_start(&options, &n->replica, err);
     if (rv != 0) {
         return rv;
     }
     vxc_gateway_set_replica(n->gateway, n->replica, n->fsm);
-    rv = vxc_loop_watch(n->loop, vxc_log_fd(n->log), on_log, n);
-    rv = rv != 0 ? rv : vxc_loop_watch(n->loop, vxc_store_fd(n->store), on_store, n);
+    rv = vxc_loop_watch(n->loop, vxc_log_fd(n->log), on_log_fd_readable, n);
+    rv = rv != 0
+             ? rv
+             : vxc_loop_watch(n->loop, vxc_store_completion_fd(n->store), on_store_fd_readable, n);
     return rv == 0
                ? 0
                : vxc_error_set(err, rv,
@@ -284,8 +289,8 @@ int vxc_node_start_replica(struct vxc_node *n, struct vxc_error *err)
 
 void vxc_node_attach_replica(struct vxc_node *n)
 {
-    vxc_node_forget_discarded_state(n);
-    vxc_snapshot_jobs_attach(n->snapshots, n->replica, n->fsm, n->store);
+    vxc_node_remove_discard_marker(n);
+    vxc_snapshot_jobs_set_state(n->snapshots, n->replica, n->fsm, n->store);
     vxc_snapshot_sender_set_replica(n->snapshot_sender, n->replica, n->fsm, n->store, n->log);
     vxc_cluster_set_replica(n->cluster, n->replica, n->fsm);
 }
@@ -295,7 +300,7 @@ void vxc_node_stop_replica(struct vxc_node *n)
     vxc_replica_stop(n->replica); /* reports unknown outcomes to the gateway */
     n->replica = NULL;
     vxc_loop_unwatch(n->loop, vxc_log_fd(n->log));
-    vxc_loop_unwatch(n->loop, vxc_store_fd(n->store));
+    vxc_loop_unwatch(n->loop, vxc_store_completion_fd(n->store));
     if (n->cluster != NULL) {
         vxc_cluster_clear_replica(n->cluster, vxc_log_last_index(n->log),
                                   &n->founding.stored.members);
@@ -306,7 +311,7 @@ void vxc_node_stop_replica(struct vxc_node *n)
 
 /* Reserves file descriptors for the log, the state and the peers. Under a very low limit, the
  * reserve and the guests' share of it shrink together. */
-static void limit_connections(struct vxc_node *n, uint32_t *guests_max)
+static void fit_connections_to_fd_limit(struct vxc_node *n, uint32_t *guests_max)
 {
     struct rlimit limit;
     uint64_t reserved;
@@ -338,10 +343,10 @@ int vxc_node_listen(struct vxc_node *n, const struct vxc_conn_hooks *hooks, stru
     };
     int rv;
 
-    limit_connections(n, &options.guests_max);
+    fit_connections_to_fd_limit(n, &options.guests_max);
     options.connections_max = (uint32_t)n->options.connections_max;
     rv = vxc_listener_open(n->loop, &options, &n->listener, err);
-    rv = rv != 0 ? rv : vxc_node_secure_listener(n, err);
+    rv = rv != 0 ? rv : vxc_node_enable_listener_tls(n, err);
     if (rv != 0) {
         return rv == VXC_EADDRINUSE && n->options.port == 0
                    ? vxc_error_prefix(err,
@@ -373,13 +378,13 @@ static void read_founders(void *data, struct vxc_configuration *founders)
 
     if (vxc_log_last_index(n->log) > 0) {
         /* on failure, the next peer handshake reads them again */
-        (void)vxc_stored_members(n->log, 1, founders, &index, NULL);
+        (void)vxc_storage_summary_read_members(n->log, 1, founders, &index, NULL);
     }
 }
 
 static int create_cluster(struct vxc_node *n, struct vxc_error *err)
 {
-    struct vxc_cluster_spec saved = {0};
+    struct vxc_cluster_address_list saved = {0};
     char addresses[VXC_MEMBER_ADDRESSES_TEXT_MAX];
     uint8_t pinned_id[VXC_CLUSTER_ID_SIZE];
     struct vxc_cluster_options options = {
@@ -391,7 +396,7 @@ static int create_cluster(struct vxc_node *n, struct vxc_error *err)
         .address_is_guess = n->advertised_is_guess,
         .site = n->options.site,
         .expect = (uint32_t)n->options.expect,
-        .held_format = vxc_node_held_format(n),
+        .held_format = vxc_node_state_format_limit(n),
         .spec = &n->founding.spec,
         .secret = vxc_buffer_slice(&n->secret),
         .secret_file = n->options.secret_file,
@@ -405,7 +410,7 @@ static int create_cluster(struct vxc_node *n, struct vxc_error *err)
         .read_founders = read_founders,
         .cached_addresses = &saved,
         .cluster_id = cluster_id,
-        .pinned_id = vxc_founding_pinned_id(&n->founding, pinned_id) ? pinned_id : NULL,
+        .pinned_id = vxc_founding_configured_cluster_id(&n->founding, pinned_id) ? pinned_id : NULL,
     };
     int rv;
 

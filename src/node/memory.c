@@ -36,7 +36,7 @@ enum {
     SETTLE_MS = 1,
 };
 
-static void log_limit(const struct vxc_node *n)
+static void log_memory_limit(const struct vxc_node *n)
 {
     const struct vxc_memory_limit limit = vxc_memory_limit_get();
 
@@ -53,7 +53,7 @@ void vxc_node_init_budget(struct vxc_node *n)
 {
     if (n->options.is_vxcd && n->options.memory_mib != 0) {
         /* --memory defaults to half the limit */
-        vxc_memory_limit_assume(2 * (n->options.memory_mib << 20));
+        vxc_memory_limit_assume_if_hidden(2 * (n->options.memory_mib << 20));
     }
     n->budget = vxc_budget_of(n->options.memory_mib << 20);
     if (n->options.clean_cache_mib != 0) {
@@ -63,10 +63,10 @@ void vxc_node_init_budget(struct vxc_node *n)
         n->budget.clean = clean;
     }
     n->memory.cache_bytes = n->budget.clean;
-    log_limit(n);
+    log_memory_limit(n);
 }
 
-static void trim(struct vxc_node *n, uint64_t now_ms)
+static void trim_heap(struct vxc_node *n, uint64_t now_ms)
 {
     static const struct vxc_duty_cycle cycle = {.pause_ratio = VXC_TRIM_PAUSE_FACTOR};
     uint64_t end_ms;
@@ -86,7 +86,7 @@ static void shrink_cache(struct vxc_node *n)
     n->memory.is_evicting = true;
 }
 
-static bool is_far_below(uint64_t bytes, uint64_t peak)
+static bool is_far_below_peak(uint64_t bytes, uint64_t peak)
 {
     return peak >= SPARSE_PEAK_BYTES_MIN && bytes < peak / SPARSE_DIVISOR;
 }
@@ -95,20 +95,20 @@ static bool is_far_below(uint64_t bytes, uint64_t peak)
  * undoes a trim within minutes. Huge pages that the operator has disabled stay disabled. */
 static void adjust_huge_pages(struct vxc_node *n, uint64_t bytes)
 {
-    const bool is_sparse = is_far_below(bytes, n->memory.rows_peak);
+    const bool is_sparse = is_far_below_peak(bytes, n->memory.rows_peak);
 
     n->memory.rows_peak = vxc_max_u64(n->memory.rows_peak, bytes);
     if (is_sparse && !n->memory.is_sparse) {
-        n->memory.paused_huge_pages = vxc_machine_allow_huge_pages(false);
+        n->memory.paused_huge_pages = vxc_process_allow_huge_pages(false);
     } else if (!is_sparse && n->memory.paused_huge_pages) {
-        n->memory.paused_huge_pages = !vxc_machine_allow_huge_pages(true);
+        n->memory.paused_huge_pages = !vxc_process_allow_huge_pages(true);
     }
     n->memory.is_sparse = is_sparse;
 }
 
 /* The store trims the heap after large commits, but deleted rows are freed later, so it is trimmed
  * again here. Waiting first avoids returning memory that the next commit would need again. */
-static void release_freed_rows(struct vxc_node *n, uint64_t now_ms)
+static void trim_heap_after_rows_shrink(struct vxc_node *n, uint64_t now_ms)
 {
     struct vxc_table_stats stats;
     uint64_t bytes;
@@ -116,12 +116,12 @@ static void release_freed_rows(struct vxc_node *n, uint64_t now_ms)
     vxc_table_stats(n->table, &stats);
     bytes = stats.clean_bytes + stats.dirty_bytes + stats.frozen_bytes;
     adjust_huge_pages(n, bytes);
-    if (!is_far_below(bytes, n->memory.untrimmed_peak)) {
+    if (!is_far_below_peak(bytes, n->memory.untrimmed_peak)) {
         n->memory.untrimmed_peak = vxc_max_u64(n->memory.untrimmed_peak, bytes);
         n->memory.dense_ms = now_ms;
     } else if (now_ms - n->memory.dense_ms >= VXC_STORE_RETAINED_MS) {
         n->memory.untrimmed_peak = bytes;
-        trim(n, now_ms);
+        trim_heap(n, now_ms);
     }
 }
 
@@ -140,11 +140,11 @@ static uint64_t adjust_cache(struct vxc_node *n)
         return n->memory.is_evicting ? 0 : UINT64_MAX;
     }
     n->memory.checked_ms = now_ms;
-    release_freed_rows(n, now_ms);
-    used = vxc_machine_memory_used();
+    trim_heap_after_rows_shrink(n, now_ms);
+    used = vxc_process_anonymous_bytes();
     if (used > SHRINK_PERCENT * percent && now_ms >= n->memory.trim_ms) {
-        trim(n, now_ms);
-        used = vxc_machine_memory_used();
+        trim_heap(n, now_ms);
+        used = vxc_process_anonymous_bytes();
     }
     if (used > SHRINK_PERCENT * percent) {
         shrink_cache(n);
@@ -156,7 +156,7 @@ static uint64_t adjust_cache(struct vxc_node *n)
     return n->memory.is_evicting ? 0 : UINT64_MAX;
 }
 
-static uint64_t expire_history(struct vxc_node *n)
+static uint64_t expire_event_history(struct vxc_node *n)
 {
     const uint64_t bytes = vxc_history_bytes(n->fsm);
     struct vxc_replica_status status;
@@ -179,16 +179,16 @@ static uint64_t expire_history(struct vxc_node *n)
     if (n->memory.history_peak >= HISTORY_TRIM_BYTES &&
         vxc_history_bytes(n->fsm) < n->memory.history_peak / 4) {
         n->memory.history_peak = 0;
-        trim(n, now_ms);
+        trim_heap(n, now_ms);
     }
     n->memory.history_due_ms = now_ms + HISTORY_CHECK_MS;
     return HISTORY_CHECK_MS;
 }
 
-uint64_t vxc_node_turn_memory(struct vxc_node *n)
+uint64_t vxc_node_manage_memory(struct vxc_node *n)
 {
     const uint64_t settle_ms = vxc_table_needs_cleanup(n->table) ? SETTLE_MS : UINT64_MAX;
-    const uint64_t wait_ms = vxc_min_u64(settle_ms, expire_history(n));
+    const uint64_t wait_ms = vxc_min_u64(settle_ms, expire_event_history(n));
 
     return vxc_min_u64(wait_ms, adjust_cache(n));
 }

@@ -9,16 +9,17 @@
 
 #include <string.h>
 
-static void free_parts(struct vxc_node *n)
+static void free_unstarted_node(struct vxc_node *n)
 {
     vxc_mailbox_release(n->mailbox);
-    vxc_probe_deinit(&n->probe);
+    vxc_status_probe_deinit(&n->probe);
     vxc_config_release(&n->options);
     vxc_node_close_tls(n);
     vxc_free(n);
 }
 
-static int create_parts(struct vxc_node *n, const struct vxc_config *config, struct vxc_error *err)
+static int init_unstarted_node(struct vxc_node *n, const struct vxc_config *config,
+                               struct vxc_error *err)
 {
     int rv = vxc_config_check(config, &n->founding.spec, err);
 
@@ -52,7 +53,7 @@ int vxc_node_create_from_config(const struct vxc_config *config, struct vxc_node
     if (n == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
-    vxc_config_logger(config, config->log_level, &n->logger);
+    vxc_config_init_logger(config, config->log_level, &n->logger);
     n->logger.json = !config->is_vxcd && strcmp(config->log_format, "json") == 0;
     if (config->on_log != NULL) {
         n->logger.data = config->data_of_log;
@@ -62,10 +63,10 @@ int vxc_node_create_from_config(const struct vxc_config *config, struct vxc_node
     n->identity.lock_descriptor = -1;
     n->founding.options = &n->options;
     vxc_config_warnings(config, &n->logger, log_config_warning);
-    vxc_probe_init(&n->probe, n);
-    rv = create_parts(n, config, err);
+    vxc_status_probe_init(&n->probe, n);
+    rv = init_unstarted_node(n, config, err);
     if (rv != 0) {
-        free_parts(n);
+        free_unstarted_node(n);
         return rv;
     }
     *out = n;
@@ -111,21 +112,21 @@ int vxc_node_connect_for(struct vxc_node *n, const struct vxc_connection_options
 
 void vxc_node_free(struct vxc_node *n)
 {
-    struct vxc_pipe_guard guard;
+    struct vxc_sigpipe_guard guard;
     bool clean;
 
-    if (n == NULL || vxc_node_is_inherited(n)) { /* an exit handler may run in a child */
+    if (n == NULL || vxc_node_is_in_forked_child(n)) { /* an exit handler may run in a child */
         return;
     }
     if (n->spawned) {
         vxc_node_stop(n);
         vxc_node_join(n);
     }
-    vxc_pipe_guard_begin(&guard);
+    vxc_sigpipe_guard_begin(&guard);
     vxc_mailbox_close(n->mailbox); /* calls that are already posted still run */
     vxc_backups_free(n->backups);
     vxc_snapshot_jobs_cancel_save(n->snapshots);
-    vxc_node_close_transfers(n); /* the snapshot sender holds the replica's log */
+    vxc_node_close_snapshot_transfers(n); /* the snapshot sender holds the replica's log */
     vxc_health_stop(n);
     if (vxc_node_has_replica(n)) {
         vxc_node_stop_replica(n);
@@ -146,7 +147,7 @@ void vxc_node_free(struct vxc_node *n)
     vxc_discovery_free(n->discovery);
     vxc_cluster_free(n->cluster); /* the close callbacks of its connections need the loop */
     vxc_loop_free(n->loop);       /* runs the connections' close callbacks */
-    vxc_pipe_guard_end(&guard);
+    vxc_sigpipe_guard_end(&guard);
     if (n->address[0] != '\0') {
         vxc_identity_remove_endpoint(&n->identity);
     }
@@ -155,5 +156,5 @@ void vxc_node_free(struct vxc_node *n)
     vxc_node_close_storage(n);
     vxc_identity_close(&n->identity, clean);
     vxc_secret_free(&n->secret);
-    free_parts(n);
+    free_unstarted_node(n);
 }

@@ -40,7 +40,7 @@
 /* The steps of VXC_STATE_STOPPING; see lifecycle/stop.c. */
 enum vxc_stop_step { VXC_STOP_NONE, VXC_STOP_DRAINING, VXC_STOP_HANDOVER, VXC_STOP_REJECTING };
 
-struct vxc_stop {
+struct vxc_shutdown_progress {
     enum vxc_stop_step step;
     uint64_t since_ms; /* when the step began */
     unsigned turns;    /* loop iterations since then */
@@ -48,13 +48,13 @@ struct vxc_stop {
 };
 
 /* Valid while the node starts; see lifecycle/start.c. */
-struct vxc_start {
+struct vxc_startup_progress {
     struct vxc_error *err; /* the error output of vxc_node_start() */
     int code;
     uint64_t deadline_ms; /* when the current state times out */
     /* the option ("host" or "admin") last logged as naming an address that this machine lacks */
     const char *missing;
-    uint64_t work;         /* vxc_fsm_work() when the replay last progressed */
+    uint64_t work;         /* vxc_fsm_work_done() when the replay last progressed */
     unsigned locked_turns; /* consecutive turns of the replay in which lock.mdb was held */
     struct vxc_founding_plan plan;
 };
@@ -68,9 +68,9 @@ struct vxc_corruption_report {
 };
 
 struct vxc_node {
-    _Atomic enum vxc_state state; /* any thread may read it; see vxc_node_enter() */
-    struct vxc_start start;
-    struct vxc_founding founding;
+    _Atomic enum vxc_lifecycle_state state; /* any thread may read it; see vxc_node_enter_state() */
+    struct vxc_startup_progress start;
+    struct vxc_founding_inputs founding;
     struct vxc_candidate *candidate; /* in VXC_STATE_DISCOVERING */
     struct vxc_installer installer;
     struct vxc_corruption_report corruption_report;
@@ -83,7 +83,7 @@ struct vxc_node {
     uint64_t run_id;      /* identifies this run, even among copies of the directory */
     struct vxc_loop *loop;
     struct vxc_mailbox *mailbox;
-    struct vxc_probe probe;
+    struct vxc_status_probe probe;
     struct vxc_log *log;
     struct vxc_vote_file *vote;
     struct vxc_store *store;
@@ -127,9 +127,9 @@ struct vxc_node {
     struct vxc_buffer secret;
     struct vxc_cluster *cluster;
     struct vxc_discovery *discovery;
-    struct vxc_discovery_reuse discovery_reuse;
-    bool discover_misses_cluster;           /* in the last round, --discover led to no member */
-    struct vxc_cluster_spec discover_names; /* count 0 = no --discover */
+    struct vxc_discovery_response_cache_state discovery_reuse;
+    bool discover_misses_cluster; /* in the last round, --discover led to no member */
+    struct vxc_cluster_address_list discover_names; /* count 0 = no --discover */
     struct vxc_snapshot_sender *snapshot_sender;
     struct vxc_fetch *fetch; /* downloads a snapshot from a peer */
     /* when to retry saving lost writes; 0 = the last attempt succeeded */
@@ -155,7 +155,7 @@ struct vxc_node {
     } logged;        /* as of the last role and failover log lines */
     pid_t pid;       /* the process that started the node; 0 before that */
     bool vote_bound; /* the vote file contains the cluster id */
-    struct vxc_stop stop;
+    struct vxc_shutdown_progress stop;
     bool is_displaced; /* the data directory was moved or deleted */
     /* why the node could not continue; code 0 = running, or stopped on request */
     struct vxc_error failure;
@@ -169,7 +169,7 @@ struct vxc_node {
 
 static inline bool vxc_node_is_started(const struct vxc_node *node)
 {
-    return vxc_state_is_started(node->state);
+    return vxc_lifecycle_state_is_started(node->state);
 }
 
 /* True while replaying, serving and installing, and after a stop in one of these states. Hooks
@@ -185,7 +185,7 @@ static inline bool vxc_node_has_replica(const struct vxc_node *node)
 const uint8_t *vxc_node_cluster_id(const struct vxc_node *node);
 /* Stores the state's cluster id, if it has one yet, in the vote file. VXC_EFOREIGN: the vote file
  * or --cluster-id names another cluster. */
-int vxc_node_bind_vote(struct vxc_node *node, struct vxc_error *err);
+int vxc_node_bind_vote_to_cluster_id(struct vxc_node *node, struct vxc_error *err);
 
 /* Whether clients and peers must authenticate. */
 bool vxc_node_refuses_anonymous(const struct vxc_node *node);
@@ -218,19 +218,19 @@ void vxc_node_find_address(struct vxc_node *node);
 /* Loads the TLS files, if the tls option is set. */
 int vxc_node_open_tls(struct vxc_node *node, struct vxc_error *err);
 void vxc_node_close_tls(struct vxc_node *node);
-bool vxc_node_is_secure(const struct vxc_node *node);
+bool vxc_node_uses_tls(const struct vxc_node *node);
 /* Formats the certificate's expiry time, as 2036-12-21T21:12:00Z. */
 void vxc_node_certificate_expiry(const struct vxc_node *node, char text[VXC_UTC_TEXT_SIZE]);
-int vxc_node_secure_listener(struct vxc_node *node, struct vxc_error *err);
+int vxc_node_enable_listener_tls(struct vxc_node *node, struct vxc_error *err);
 /* Called each turn: reloads the TLS files when due. */
-void vxc_node_turn_tls(struct vxc_node *node);
+void vxc_node_reload_tls_if_due(struct vxc_node *node);
 
 /* ---- memory.c ---- */
 
 /* Divides the memory limit into the node's budget. */
 void vxc_node_init_budget(struct vxc_node *node);
 /* Adapts the row cache to the process's memory use. Returns the ms until the next call. */
-uint64_t vxc_node_turn_memory(struct vxc_node *node);
+uint64_t vxc_node_manage_memory(struct vxc_node *node);
 
 /* ---- data/open.c ---- */
 
@@ -255,16 +255,16 @@ bool vxc_node_is_unused(const struct vxc_node *node);
 /* ---- data/discard.c ---- */
 
 /* Makes an unused directory equivalent to an empty one. The storage must be closed. */
-int vxc_node_discard_cluster(struct vxc_node *node, struct vxc_error *err);
+int vxc_node_discard_unused_cluster(struct vxc_node *node, struct vxc_error *err);
 /* Deletes the log and the state, and opens empty ones. */
 int vxc_node_discard_storage(struct vxc_node *node, struct vxc_error *err);
 /* Closes and deletes the state. A marker file records why it is missing, until
- * vxc_node_forget_discarded_state(). */
+ * vxc_node_remove_discard_marker(). */
 int vxc_node_discard_state(struct vxc_node *node, struct vxc_error *err);
 bool vxc_node_has_discarded_state(const struct vxc_node *node);
-void vxc_node_forget_discarded_state(const struct vxc_node *node);
+void vxc_node_remove_discard_marker(const struct vxc_node *node);
 /* Deletes the corrupt state that is kept for diagnosis. False if there is none. */
-bool vxc_node_discard_corrupt(struct vxc_node *node);
+bool vxc_node_delete_quarantined_states(struct vxc_node *node);
 /* Closes the store and renames its directory, which replaces any earlier corrupt state. */
 int vxc_node_quarantine_state(struct vxc_node *node, struct vxc_error *err);
 
@@ -272,32 +272,32 @@ int vxc_node_quarantine_state(struct vxc_node *node, struct vxc_error *err);
 
 /* Changes the life cycle state; the table in state.c must allow the transition. Driver thread
  * only. */
-void vxc_node_enter(struct vxc_node *node, enum vxc_state state);
+void vxc_node_enter_state(struct vxc_node *node, enum vxc_lifecycle_state state);
 /* Aborts unless the node, its replica and its gateway are consistent. Call it between turns. */
 void vxc_node_invariant(const struct vxc_node *node);
 
-/* Runs one turn in a state for which vxc_state_is_starting() holds. */
-uint64_t vxc_node_turn_starting(struct vxc_node *node);
+/* Runs one turn in a state for which vxc_lifecycle_state_is_starting() holds. */
+uint64_t vxc_node_advance_startup(struct vxc_node *node);
 /* VXC_STATE_AWAITING_ADDRESS: waits for up to address-wait until this machine has the addresses of
  * host and admin. Any other problem with an address is reported when its port is opened. */
 int vxc_node_await_addresses(struct vxc_node *node, uint64_t *wait_ms, struct vxc_error *err);
 
 uint64_t vxc_node_on_turn(void *node);
 /* True in a forked child of the process that started the node. */
-bool vxc_node_is_inherited(const struct vxc_node *node);
+bool vxc_node_is_in_forked_child(const struct vxc_node *node);
 
 /* Blocks SIGPIPE on this thread between begin and end, and discards any that arrived, so that a
  * write to a closed socket cannot affect the embedding program. */
-struct vxc_pipe_guard {
+struct vxc_sigpipe_guard {
     sigset_t before;
     bool pending;
 };
-void vxc_pipe_guard_begin(struct vxc_pipe_guard *guard);
-void vxc_pipe_guard_end(const struct vxc_pipe_guard *guard);
+void vxc_sigpipe_guard_begin(struct vxc_sigpipe_guard *guard);
+void vxc_sigpipe_guard_end(const struct vxc_sigpipe_guard *guard);
 
 /* Called at the end of each turn, and again within *wait_ms. Returns true once a requested stop is
  * complete. */
-bool vxc_node_stop_turn(struct vxc_node *node, uint64_t *wait_ms);
+bool vxc_node_advance_shutdown(struct vxc_node *node, uint64_t *wait_ms);
 /* Whether the node still reads requests. */
 bool vxc_node_accepts_requests(const struct vxc_node *node);
 
@@ -320,6 +320,6 @@ void vxc_node_warn_about_auth(struct vxc_node *n);
 
 int vxc_node_write_endpoint(struct vxc_node *n, struct vxc_error *err);
 /* Returns the ms until it must be called again. */
-uint64_t vxc_node_turn_endpoint(struct vxc_node *n);
+uint64_t vxc_node_maintain_endpoint_file(struct vxc_node *n);
 
 #endif

@@ -5,7 +5,7 @@
 #include "node/lifecycle/invariant.h"
 #include "node/node_internal.h"
 
-static void check_parts(const struct vxc_node *n, enum vxc_state state)
+static void check_open_components(const struct vxc_node *n, enum vxc_lifecycle_state state)
 {
     const bool is_member = state > VXC_STATE_RECOVERING;
 
@@ -24,12 +24,12 @@ static void check_parts(const struct vxc_node *n, enum vxc_state state)
 
 void vxc_node_invariant(const struct vxc_node *n)
 {
-    const enum vxc_state state = n->state;
+    const enum vxc_lifecycle_state state = n->state;
 
     if (state == VXC_STATE_START_FAILED) {
         return; /* in this state, any component may be open or closed */
     }
-    check_parts(n, state);
+    check_open_components(n, state);
     vxc_check(state == VXC_STATE_STOPPED ||
               (state == VXC_STATE_STOPPING) == (n->stop.step != VXC_STOP_NONE));
     vxc_check(n->failure.code == 0 || state == VXC_STATE_STOPPED);

@@ -12,25 +12,25 @@
 
 enum { DAY_S = 24 * 3600 };
 
-struct contexts {
+struct tls_context_pair {
     struct vxc_tls_context *server;
     struct vxc_tls_context *client;
 };
 
-static void free_contexts(struct contexts *c)
+static void free_contexts(struct tls_context_pair *c)
 {
     vxc_tls_context_free(c->server);
     vxc_tls_context_free(c->client);
 }
 
-bool vxc_node_is_secure(const struct vxc_node *n)
+bool vxc_node_uses_tls(const struct vxc_node *n)
 {
     return n->tls.enabled;
 }
 
 int vxc_node_open_tls(struct vxc_node *n, struct vxc_error *err)
 {
-    struct contexts c = {0};
+    struct tls_context_pair c = {0};
     int rv;
 
     if (n->options.tls[0] == '\0') {
@@ -50,14 +50,14 @@ int vxc_node_open_tls(struct vxc_node *n, struct vxc_error *err)
 
 void vxc_node_close_tls(struct vxc_node *n)
 {
-    struct contexts c = {n->tls.server, n->tls.client};
+    struct tls_context_pair c = {n->tls.server, n->tls.client};
 
     free_contexts(&c);
 }
 
 void vxc_node_certificate_expiry(const struct vxc_node *n, char text[VXC_UTC_TEXT_SIZE])
 {
-    vxc_utc_text(vxc_tls_context_until_s(n->tls.server), text);
+    vxc_utc_text(vxc_tls_context_expiry_unix_s(n->tls.server), text);
 }
 
 /* Runs once a day, and whenever the files are loaded. */
@@ -74,10 +74,10 @@ static void log_certificate_warnings(struct vxc_node *n)
                          expiry->is_authority ? "renew or replace this CA certificate"
                                               : "issue a new certificate with vxc cert issue");
     }
-    if (vxc_tls_context_check(n->tls.server, &err) != 0) {
+    if (vxc_tls_context_check_own_certificate(n->tls.server, &err) != 0) {
         vxc_logger_event(&n->logger, VXC_LOGGED_CERTIFICATE_INVALID, "why=\"%s\"", err.text);
     }
-    if (!vxc_tls_context_key_is_private(n->tls.server)) {
+    if (!vxc_tls_context_key_file_is_private(n->tls.server)) {
         vxc_logger_event(
             &n->logger, VXC_LOGGED_KEY_NOT_PRIVATE,
             "file=%s/tls.key why=\"the file is readable by all users of this machine\"",
@@ -85,7 +85,7 @@ static void log_certificate_warnings(struct vxc_node *n)
     }
 }
 
-int vxc_node_secure_listener(struct vxc_node *n, struct vxc_error *err)
+int vxc_node_enable_listener_tls(struct vxc_node *n, struct vxc_error *err)
 {
     const char *plaintext_host = n->options.accept_plaintext_on;
     const struct vxc_listener_tls tls = {
@@ -94,7 +94,7 @@ int vxc_node_secure_listener(struct vxc_node *n, struct vxc_error *err)
         .allows_plaintext = n->options.host != NULL && strcmp(n->options.host, plaintext_host) == 0,
     };
 
-    if (!vxc_node_is_secure(n)) {
+    if (!vxc_node_uses_tls(n)) {
         return 0;
     }
     n->tls.checked_ms = n->tls.warned_ms = vxc_clock_ms(n->clock);
@@ -114,8 +114,8 @@ static void log_reload_error(struct vxc_node *n, const struct vxc_error *err)
 
 static void reload_contexts(struct vxc_node *n)
 {
-    struct contexts old = {n->tls.server, n->tls.client};
-    struct contexts c = {0};
+    struct tls_context_pair old = {n->tls.server, n->tls.client};
+    struct tls_context_pair c = {0};
     struct vxc_error err = {0};
     const int rv = vxc_tls_context_reload(old.server, &c.server, &err);
 
@@ -133,16 +133,16 @@ static void reload_contexts(struct vxc_node *n)
         n->tls.on_reload(n->tls.on_reload_data);
     }
     vxc_logger_event(&n->logger, VXC_LOGGED_TLS_FILES_READ, "folder=%s", n->options.tls);
-    (void)vxc_node_secure_listener(n, &err); /* cannot fail: the handshake worker exists */
+    (void)vxc_node_enable_listener_tls(n, &err); /* cannot fail: the handshake worker exists */
     n->tls.last_error[0] = '\0';
     free_contexts(&old);
 }
 
-void vxc_node_turn_tls(struct vxc_node *n)
+void vxc_node_reload_tls_if_due(struct vxc_node *n)
 {
     uint64_t now_ms;
 
-    if (!vxc_node_is_secure(n)) {
+    if (!vxc_node_uses_tls(n)) {
         return;
     }
     now_ms = vxc_clock_ms(n->clock);
@@ -161,10 +161,10 @@ void vxc_node_turn_tls(struct vxc_node *n)
 
 bool vxc_node_reload(struct vxc_node *n)
 {
-    if (vxc_node_is_secure(n)) {
+    if (vxc_node_uses_tls(n)) {
         atomic_store(&n->tls.reload_requested,
                      /* no timer is needed: the listener's periodic timeout check wakes the loop */
                      true);
     }
-    return vxc_node_is_secure(n);
+    return vxc_node_uses_tls(n);
 }

@@ -30,8 +30,8 @@ static int by_name(const void *a, const void *b)
                   ((const struct vxc_site_summary *)b)->name);
 }
 
-static void summarize(const struct vxc_node *n, const struct vxc_replica_member *members,
-                      uint32_t count, struct vxc_site_summary *site)
+static void summarize_site(const struct vxc_node *n, const struct vxc_replica_member *members,
+                           uint32_t count, struct vxc_site_summary *site)
 {
     uint64_t lags[VXC_CONFIGURATION_MEMBERS_MAX];
     const uint64_t primary_id = vxc_cluster_primary(n->cluster);
@@ -65,7 +65,7 @@ uint32_t vxc_node_sites(const struct vxc_node *n, const struct vxc_replica_membe
         }
         if (at == found) {
             sites[found++] = (struct vxc_site_summary){.name = name};
-            summarize(n, members, count, &sites[at]);
+            summarize_site(n, members, count, &sites[at]);
         }
     }
     qsort(sites, found, sizeof sites[0], by_name);
@@ -88,9 +88,9 @@ void vxc_node_log_failover(struct vxc_node *n)
     n->logged.epoch = vxc_fsm_epoch(n->fsm);
 }
 
-void vxc_node_record_fence(const struct vxc_node *n)
+void vxc_node_record_failover_removal(const struct vxc_node *n)
 {
-    const struct vxc_fence *fence = vxc_cluster_fence(n->cluster);
+    const struct vxc_failover_removal *fence = vxc_cluster_failover_removal(n->cluster);
     char line[256];
 
     if (fence != NULL) {
@@ -103,7 +103,7 @@ void vxc_node_record_fence(const struct vxc_node *n)
     }
 }
 
-int vxc_fence_read(const char *data, struct vxc_fence *fence, struct vxc_error *err)
+int vxc_fence_read(const char *data, struct vxc_failover_removal *fence, struct vxc_error *err)
 {
     struct vxc_identity directory = {.lock_descriptor = -1};
     char line[256];
@@ -131,10 +131,10 @@ int vxc_fence_read(const char *data, struct vxc_fence *fence, struct vxc_error *
     return 0;
 }
 
-int vxc_node_check_fence(const struct vxc_node *n, struct vxc_error *err)
+int vxc_node_check_failover_removal(const struct vxc_node *n, struct vxc_error *err)
 {
-    struct vxc_fence fence;
+    struct vxc_failover_removal fence;
     const int rv = vxc_fence_read(n->identity.path, &fence, err);
 
-    return rv == VXC_ENOTFOUND ? 0 : rv != 0 ? rv : vxc_fence_explain(&fence, err);
+    return rv == VXC_ENOTFOUND ? 0 : rv != 0 ? rv : vxc_failover_removal_to_error(&fence, err);
 }

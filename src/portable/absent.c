@@ -31,13 +31,13 @@
 
 /* Verifies in this process: WebAssembly checks every memory access, so a corrupt file can at worst
  * stop the node. */
-int vxc_verify_descriptor(int fd, const char *path, const struct vxc_verify_cancel *cancel,
-                          struct vxc_verify_report *report, struct vxc_error *err)
+int vxc_verify_file_in_child(int fd, const char *path, const struct vxc_verify_cancel *cancel,
+                             struct vxc_verify_report *report, struct vxc_error *err)
 {
     return vxc_verify_file(fd, path, report, err);
 }
 
-int vxc_log_ring_create(struct vxc_log_device **device)
+int vxc_log_io_uring_create(struct vxc_log_device **device)
 {
     return VXC_EUNSUPPORTED;
 }
@@ -52,7 +52,7 @@ int vxc_listener_dial(struct vxc_listener *listener, const char *address, uint32
 }
 
 NO_EFFECT(void vxc_dial_free(struct vxc_conn *conn))
-UNREACHABLE(void vxc_dial_open(struct vxc_conn *conn))
+UNREACHABLE(void vxc_dial_report_established(struct vxc_conn *conn))
 UNREACHABLE(bool vxc_dial_stop(struct vxc_conn *conn))
 UNREACHABLE(void vxc_conn_set_ack_timeout(const struct vxc_conn *conn, uint32_t ms))
 UNREACHABLE(int vxc_lookup_begin(struct vxc_lookup *l, const char *host, struct vxc_error *err))
@@ -76,11 +76,12 @@ UNREACHABLE(int vxc_tls_context_create_dialer(const struct vxc_tls_context *serv
                                               struct vxc_tls_context **c, struct vxc_error *err))
 UNREACHABLE(int vxc_tls_context_reload(struct vxc_tls_context *c, struct vxc_tls_context **next,
                                        struct vxc_error *err))
-UNREACHABLE(int vxc_tls_context_check(const struct vxc_tls_context *c, struct vxc_error *err))
+UNREACHABLE(int vxc_tls_context_check_own_certificate(const struct vxc_tls_context *c,
+                                                      struct vxc_error *err))
 UNREACHABLE(const struct vxc_tls_expiry *vxc_tls_context_expiry(const struct vxc_tls_context *c))
-UNREACHABLE(int64_t vxc_tls_context_until_s(const struct vxc_tls_context *c))
+UNREACHABLE(int64_t vxc_tls_context_expiry_unix_s(const struct vxc_tls_context *c))
 UNREACHABLE(bool vxc_tls_context_reload_is_due(const struct vxc_tls_context *c))
-UNREACHABLE(bool vxc_tls_context_key_is_private(const struct vxc_tls_context *c))
+UNREACHABLE(bool vxc_tls_context_key_file_is_private(const struct vxc_tls_context *c))
 UNREACHABLE(int vxc_tls_stream_create(const struct vxc_tls_context *c, const char *name,
                                       struct vxc_tls_stream **s, struct vxc_error *err))
 UNREACHABLE(int vxc_tls_handshake(struct vxc_tls_stream *s, struct vxc_slice *in,
@@ -90,26 +91,26 @@ UNREACHABLE(int vxc_tls_decrypt(struct vxc_tls_stream *s, struct vxc_slice *in, 
 UNREACHABLE(int vxc_tls_encrypt(struct vxc_tls_stream *s, struct vxc_slice in,
                                 struct vxc_buffer *out, struct vxc_error *err))
 UNREACHABLE(bool vxc_tls_stream_release_buffers(struct vxc_tls_stream *s))
-UNREACHABLE(bool vxc_tls_stream_has_peer(const struct vxc_tls_stream *s))
-UNREACHABLE(const char *vxc_tls_stream_problem(const struct vxc_tls_stream *s))
-UNREACHABLE(const char *vxc_tls_stream_node_problem(const struct vxc_tls_stream *s))
-UNREACHABLE(void vxc_tls_stream_names(const struct vxc_tls_stream *s, char *text, size_t size))
+UNREACHABLE(bool vxc_tls_stream_has_peer_certificate(const struct vxc_tls_stream *s))
+UNREACHABLE(const char *vxc_tls_stream_certificate_error(const struct vxc_tls_stream *s))
+UNREACHABLE(const char *vxc_tls_stream_node_certificate_error(const struct vxc_tls_stream *s))
+UNREACHABLE(void vxc_tls_stream_peer_names(const struct vxc_tls_stream *s, char *text, size_t size))
 UNREACHABLE(bool vxc_tls_stream_fingerprint(const struct vxc_tls_stream *s,
                                             char text[VXC_TLS_FINGERPRINT_TEXT_SIZE]))
 UNREACHABLE(bool vxc_tls_stream_key_fingerprint(const struct vxc_tls_stream *s,
                                                 char text[VXC_TLS_FINGERPRINT_TEXT_SIZE]))
-UNREACHABLE(bool vxc_tls_stream_binding(const struct vxc_tls_stream *s,
-                                        uint8_t binding[VXC_TLS_BINDING_SIZE]))
+UNREACHABLE(bool vxc_tls_stream_channel_binding(const struct vxc_tls_stream *s,
+                                                uint8_t binding[VXC_TLS_BINDING_SIZE]))
 
 /* ---- snapshot files outside the data directory, and snapshots from peers ---- */
 
 UNREACHABLE(int vxc_destination_resolve(const char *path, struct vxc_destination *destination,
                                         struct vxc_error *err))
-UNREACHABLE(int vxc_owner_inherit(const char *path, struct vxc_error *err))
+UNREACHABLE(int vxc_chown_files_to_directory_owner(const char *path, struct vxc_error *err))
 UNREACHABLE(const char *vxc_temporary_directory(void))
-UNREACHABLE(int vxc_unnamed_open(const char *directory))
-UNREACHABLE(int vxc_unnamed_open_temporary(void))
-UNREACHABLE(int vxc_unnamed_link(int fd, int directory, const char *path))
+UNREACHABLE(int vxc_unnamed_file_open(const char *directory))
+UNREACHABLE(int vxc_unnamed_file_open_in_tmpdir(void))
+UNREACHABLE(int vxc_unnamed_file_link(int fd, int directory, const char *path))
 
 /* ---- scheduled backups ---- */
 
@@ -123,7 +124,7 @@ void vxc_node_backup_status(const struct vxc_node *node, struct vxc_backup_statu
     *status = (struct vxc_backup_status){0};
 }
 
-NO_EFFECT(void vxc_backups_turn(struct vxc_backups *backups))
+NO_EFFECT(void vxc_backups_on_turn(struct vxc_backups *backups))
 NO_EFFECT(void vxc_backups_cancel(struct vxc_backups *backups))
 NO_EFFECT(void vxc_backups_free(struct vxc_backups *backups))
 
@@ -133,8 +134,8 @@ UNREACHABLE(int admin_start(struct vxc_node *node, const struct vxc_config *conf
                             struct admin **admin, struct vxc_error *err))
 UNREACHABLE(bool listen_is_local(const char *address))
 NO_EFFECT(void admin_stop(struct admin *admin))
-NO_EFFECT(void page_begin(const char *tls))
-NO_EFFECT(void page_end(void))
+NO_EFFECT(void web_ui_init(const char *tls))
+NO_EFFECT(void web_ui_deinit(void))
 NO_EFFECT(void notify_stop(struct notify *notify))
 NO_EFFECT(void notify_reload(void))
 NO_EFFECT(void notify_started(struct notify *notify))

@@ -69,21 +69,21 @@ int vxc_lmdb_lock_holder(const struct vxc_lmdb_lock *lock, enum vxc_lmdb_mutex m
     return 0;
 }
 
-int vxc_lmdb_lock_await(const struct vxc_lmdb_lock *lock, enum vxc_lmdb_mutex mutex)
+int vxc_lmdb_lock_await_mutex(const struct vxc_lmdb_lock *lock, enum vxc_lmdb_mutex mutex)
 {
     return 0;
 }
 
-int vxc_lmdb_lock_find_process(const char *path, int pid)
+int vxc_lmdb_lock_translate_reader_pid(const char *path, int pid)
 {
     return 0;
 }
 
-void vxc_store_guard_lock(const char *path)
+void vxc_store_add_sigbus_guard(const char *path)
 {
 }
 
-void vxc_store_unguard_lock(const char *path)
+void vxc_store_remove_sigbus_guard(const char *path)
 {
 }
 

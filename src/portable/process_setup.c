@@ -46,7 +46,7 @@ static int refuse_option(const char *name, const char *feature, struct vxc_error
     const struct vxc_option *option = vxc_option_find(name, strlen(name));
     char variable[64];
 
-    vxc_option_variable(option, variable);
+    vxc_option_env_variable_name(option, variable);
     return vxc_error_set(err, VXC_EINVAL,
                          "--%s (%s): the portable node does not support %s; remove the option, "
                          "or " USE_NATIVE,
@@ -106,7 +106,7 @@ int prepare_process(const struct vxc_config *config, struct vxc_error *err)
                              "%llu MiB; choose another --data, or " USE_NATIVE,
                              state_file, VXC_PORTABLE_MAP_BYTES / VXC_MIB);
     }
-    vxc_config_logger(config, config->log_level, &logger);
+    vxc_config_init_logger(config, config->log_level, &logger);
     vxc_logger_event(&logger, VXC_LOGGED_PORTABLE_NODE,
                      "why=\"this node is for development and tests, not for production\"");
     return 0;

@@ -69,7 +69,7 @@ struct staged_file {
     char temp_path[PATH_SIZE + 8]; /* "" = nothing is staged */
 };
 
-static void discard(struct staged_file *file)
+static void discard_staged_file(struct staged_file *file)
 {
     if (file->temp_path[0] != '\0') {
         (void)unlink(file->temp_path); /* otherwise the next run removes it */
@@ -77,15 +77,16 @@ static void discard(struct staged_file *file)
     }
 }
 
-static int fail_staged(struct staged_file *file, int failure, struct vxc_error *err)
+static int discard_staged_file_with_error(struct staged_file *file, int failure,
+                                          struct vxc_error *err)
 {
-    discard(file);
+    discard_staged_file(file);
     return vxc_error_set(err, vxc_error_from_errno(failure), "%s: %s", file->path,
                          strerror(failure));
 }
 
-static int stage(struct staged_file *file, const char *dir, const char *name, mode_t mode,
-                 struct vxc_slice bytes, struct vxc_error *err)
+static int stage_file(struct staged_file *file, const char *dir, const char *name, mode_t mode,
+                      struct vxc_slice bytes, struct vxc_error *err)
 {
     struct stat before;
     int failure;
@@ -104,13 +105,13 @@ static int stage(struct staged_file *file, const char *dir, const char *name, mo
     if (fd >= 0 && close(fd) != 0 && failure == 0) {
         failure = errno;
     }
-    return failure == 0 ? 0 : fail_staged(file, failure, err);
+    return failure == 0 ? 0 : discard_staged_file_with_error(file, failure, err);
 }
 
-static int commit(struct staged_file *file, struct vxc_error *err)
+static int commit_staged_file(struct staged_file *file, struct vxc_error *err)
 {
     if (file->temp_path[0] != '\0' && rename(file->temp_path, file->path) != 0) {
-        return fail_staged(file, errno, err);
+        return discard_staged_file_with_error(file, errno, err);
     }
     file->temp_path[0] = '\0';
     return 0;
@@ -152,8 +153,8 @@ static int stage_pem(struct staged_file *file, const char *dir, const char *name
     int rv = encode_pem(certificate, key, &text, err);
 
     if (rv == 0) {
-        rv =
-            stage(file, dir, name, certificate != NULL ? 0644 : 0600, vxc_buffer_slice(&text), err);
+        rv = stage_file(file, dir, name, certificate != NULL ? 0644 : 0600, vxc_buffer_slice(&text),
+                        err);
     }
     vxc_tls_wipe(&text);
     return rv;
@@ -165,7 +166,7 @@ static int write_pem(const char *dir, const char *name, const X509 *certificate,
     struct staged_file file = {.temp_path = ""};
     const int rv = stage_pem(&file, dir, name, certificate, key, err);
 
-    return rv != 0 ? rv : commit(&file, err);
+    return rv != 0 ? rv : commit_staged_file(&file, err);
 }
 
 /* ---- certificates ---- */
@@ -316,7 +317,7 @@ static int read_authority(const char *dir, struct authority *ca, struct vxc_erro
 }
 
 /* If the fingerprint cannot be computed, the key counts as refused. */
-static bool is_refused(const struct authority *ca, const X509 *certificate)
+static bool is_key_on_refused_list(const struct authority *ca, const X509 *certificate)
 {
     char key[VXC_TLS_FINGERPRINT_TEXT_SIZE];
 
@@ -325,8 +326,9 @@ static bool is_refused(const struct authority *ca, const X509 *certificate)
 }
 
 /* Issues a certificate for the existing key, unless that is missing or refused. */
-static int certify_old_key(const struct authority *ca, const char *subdir, const char *name,
-                           struct vxc_tls_issue *request, X509 **certificate, struct vxc_error *err)
+static int issue_for_existing_key(const struct authority *ca, const char *subdir, const char *name,
+                                  struct vxc_tls_issue_request *request, X509 **certificate,
+                                  struct vxc_error *err)
 {
     struct vxc_buffer text = {0};
     EVP_PKEY *key = NULL;
@@ -338,7 +340,7 @@ static int certify_old_key(const struct authority *ca, const char *subdir, const
         *certificate = make_certificate(ca, name, key, request->days);
         rv = *certificate == NULL ? openssl_error(err) : 0;
     }
-    if (rv == 0 && is_refused(ca, *certificate)) {
+    if (rv == 0 && is_key_on_refused_list(ca, *certificate)) {
         X509_free(*certificate);
         *certificate = NULL;
         request->key_was_refused = true;
@@ -351,7 +353,7 @@ static int certify_old_key(const struct authority *ca, const char *subdir, const
 
 /* Keeps a copy of the certificate whose key is being replaced. The operator needs it to make the
  * cluster refuse that key, and again after restoring an older snapshot. */
-static int save_replaced_certificate(const char *subdir, struct vxc_tls_issue *request,
+static int save_replaced_certificate(const char *subdir, struct vxc_tls_issue_request *request,
                                      struct vxc_error *err)
 {
     STACK_OF(X509) *list = NULL;
@@ -370,9 +372,8 @@ static int save_replaced_certificate(const char *subdir, struct vxc_tls_issue *r
 }
 
 /* Adds the CA to the directory's ca.crt if it is missing, and keeps the other CAs. */
-static int stage_authorities(struct staged_file *file, const struct authority *ca,
-                             const char *subdir, struct vxc_tls_issue *request,
-                             struct vxc_error *err)
+static int stage_ca_bundle(struct staged_file *file, const struct authority *ca, const char *subdir,
+                           struct vxc_tls_issue_request *request, struct vxc_error *err)
 {
     struct vxc_buffer text = {0};
     STACK_OF(X509) *list = NULL;
@@ -383,11 +384,11 @@ static int stage_authorities(struct staged_file *file, const struct authority *c
     if (rv == 0 && text.size > 0) {
         rv = vxc_tls_read_certificates(subdir, "ca.crt", vxc_buffer_slice(&text), &list, err);
     }
-    if (rv == 0 && !vxc_tls_contains(list, ca->certificate)) {
+    if (rv == 0 && !vxc_tls_list_contains_certificate(list, ca->certificate)) {
         request->authority_was_added = list != NULL;
         rv = vxc_buffer_append(&text, ca->text.data, ca->text.size) != 0
                  ? openssl_error(err)
-                 : stage(file, subdir, "ca.crt", 0644, vxc_buffer_slice(&text), err);
+                 : stage_file(file, subdir, "ca.crt", 0644, vxc_buffer_slice(&text), err);
     }
     sk_X509_pop_free(list, X509_free);
     vxc_buffer_free(&text);
@@ -397,17 +398,17 @@ static int stage_authorities(struct staged_file *file, const struct authority *c
 /* All files are staged before the first rename, so a failure such as a full disk changes nothing.
  * Between two renames, the key does not match the certificate; a reload at that moment fails and
  * keeps the files that it has loaded. */
-static int issue(const struct authority *ca, const char *subdir, const char *name,
-                 struct vxc_tls_issue *request, struct vxc_error *err)
+static int issue_into_directory(const struct authority *ca, const char *subdir, const char *name,
+                                struct vxc_tls_issue_request *request, struct vxc_error *err)
 {
     struct staged_file files[VXC_TLS_FILES] = {0};
     EVP_PKEY *key = NULL;
     X509 *certificate = NULL;
     int rv = make_directory(subdir, 0755, err);
 
-    rv = rv != 0 ? rv : stage_authorities(&files[0], ca, subdir, request, err);
+    rv = rv != 0 ? rv : stage_ca_bundle(&files[0], ca, subdir, request, err);
     if (rv == 0 && !request->wants_new_key) {
-        rv = certify_old_key(ca, subdir, name, request, &certificate, err);
+        rv = issue_for_existing_key(ca, subdir, name, request, &certificate, err);
     }
     if (rv == 0 && certificate == NULL) {
         key = EVP_EC_gen("P-256");
@@ -418,8 +419,8 @@ static int issue(const struct authority *ca, const char *subdir, const char *nam
     }
     rv = rv != 0 ? rv : stage_pem(&files[2], subdir, "tls.crt", certificate, NULL, err);
     for (int i = 0; i < VXC_TLS_FILES; i++) {
-        rv = rv != 0 ? rv : commit(&files[i], err);
-        discard(&files[i]);
+        rv = rv != 0 ? rv : commit_staged_file(&files[i], err);
+        discard_staged_file(&files[i]);
     }
     X509_free(certificate);
     EVP_PKEY_free(key);
@@ -441,7 +442,7 @@ static bool is_valid_name(const char *name)
 }
 
 /* Returns the index of a standard name, short ("node") or full ("node.vxc.internal"), or -1. */
-static int find_standard_name(const char *name)
+static int find_builtin_certificate_name(const char *name)
 {
     for (int i = 0; i < STANDARD_NAME_COUNT; i++) {
         const size_t size = strlen(standard_names[i]);
@@ -454,19 +455,19 @@ static int find_standard_name(const char *name)
     return -1;
 }
 
-static int issue_standard(const struct authority *ca, const char *dir, int which,
-                          struct vxc_tls_issue *request, struct vxc_error *err)
+static int issue_builtin_certificate(const struct authority *ca, const char *dir, int which,
+                                     struct vxc_tls_issue_request *request, struct vxc_error *err)
 {
     char subdir[PATH_SIZE];
     char name[64];
 
     (void)snprintf(subdir, sizeof subdir, "%s/%s", dir, standard_names[which]);
     (void)snprintf(name, sizeof name, "%s%s", standard_names[which], domain);
-    return issue(ca, subdir, name, request, err);
+    return issue_into_directory(ca, subdir, name, request, err);
 }
 
-int vxc_tls_authority_issue(const char *dir, const char *name, struct vxc_tls_issue *request,
-                            struct vxc_error *err)
+int vxc_tls_authority_issue(const char *dir, const char *name,
+                            struct vxc_tls_issue_request *request, struct vxc_error *err)
 {
     struct authority ca = {.now = time(NULL)};
     char subdir[PATH_SIZE];
@@ -479,11 +480,11 @@ int vxc_tls_authority_issue(const char *dir, const char *name, struct vxc_tls_is
                              name, VXC_TLS_NAME_SIZE_MAX);
     }
     rv = read_authority(dir, &ca, err);
-    if (rv == 0 && find_standard_name(name) >= 0) {
-        rv = issue_standard(&ca, dir, find_standard_name(name), request, err);
+    if (rv == 0 && find_builtin_certificate_name(name) >= 0) {
+        rv = issue_builtin_certificate(&ca, dir, find_builtin_certificate_name(name), request, err);
     } else if (rv == 0) {
         (void)snprintf(subdir, sizeof subdir, "%s/%s", dir, name);
-        rv = issue(&ca, subdir, name, request, err);
+        rv = issue_into_directory(&ca, subdir, name, request, err);
     }
     free_authority(&ca);
     return rv;
@@ -540,9 +541,9 @@ int vxc_tls_authority_create(const char *dir, unsigned days, struct vxc_error *e
     rv = rv != 0 ? rv : write_pem(subdir, "ca.crt", ca.certificate, NULL, err);
     rv = rv != 0 ? rv : vxc_tls_read_file(subdir, "ca.crt", &ca.text, &file_stat, err);
     for (int i = 0; rv == 0 && i < STANDARD_NAME_COUNT; i++) {
-        struct vxc_tls_issue request = {.days = days};
+        struct vxc_tls_issue_request request = {.days = days};
 
-        rv = issue_standard(&ca, dir, i, &request, err);
+        rv = issue_builtin_certificate(&ca, dir, i, &request, err);
     }
     (void)snprintf(subdir, sizeof subdir, "%s/trust", dir);
     rv = rv != 0 ? rv : make_directory(subdir, 0755, err);
@@ -553,7 +554,7 @@ int vxc_tls_authority_create(const char *dir, unsigned days, struct vxc_error *e
 
 /* ---- in memory ---- */
 
-static int encode_pair(struct vxc_tls_pair *pair, const X509 *certificate, const EVP_PKEY *key,
+static int encode_pair(struct vxc_tls_key_pair *pair, const X509 *certificate, const EVP_PKEY *key,
                        struct vxc_error *err)
 {
     const int rv = certificate == NULL ? openssl_error(err)
@@ -562,7 +563,7 @@ static int encode_pair(struct vxc_tls_pair *pair, const X509 *certificate, const
     return rv != 0 ? rv : encode_pem(NULL, key, &pair->key, err);
 }
 
-int vxc_tls_pair_create_authority(struct vxc_tls_pair *pair, struct vxc_error *err)
+int vxc_tls_key_pair_create_authority(struct vxc_tls_key_pair *pair, struct vxc_error *err)
 {
     struct authority ca = {.now = time(NULL)};
     const int rv = make_authority(&ca, VXC_TLS_DAYS_DEFAULT)
@@ -573,8 +574,9 @@ int vxc_tls_pair_create_authority(struct vxc_tls_pair *pair, struct vxc_error *e
     return rv;
 }
 
-int vxc_tls_pair_issue(struct vxc_tls_pair *pair, const char *name,
-                       const struct vxc_tls_pair *issuer, const char *origin, struct vxc_error *err)
+int vxc_tls_key_pair_issue(struct vxc_tls_key_pair *pair, const char *name,
+                           const struct vxc_tls_key_pair *issuer, const char *origin,
+                           struct vxc_error *err)
 {
     struct authority ca = {.now = time(NULL)};
     STACK_OF(X509) *list = NULL;
@@ -610,7 +612,7 @@ int vxc_tls_pair_issue(struct vxc_tls_pair *pair, const char *name,
     return rv;
 }
 
-void vxc_tls_pair_deinit(struct vxc_tls_pair *pair)
+void vxc_tls_key_pair_deinit(struct vxc_tls_key_pair *pair)
 {
     vxc_buffer_free(&pair->certificate);
     vxc_tls_wipe(&pair->key);
@@ -618,7 +620,7 @@ void vxc_tls_pair_deinit(struct vxc_tls_pair *pair)
 
 /* ---- refused keys ---- */
 
-int vxc_tls_authority_record_refusal(const char *path, const char *key, struct vxc_error *err)
+int vxc_tls_authority_record_refused_key(const char *path, const char *key, struct vxc_error *err)
 {
     char dir[PATH_MAX + 16];
     char record[PATH_MAX + 32];

@@ -26,7 +26,7 @@ enum {
  * directories is not empty; nothing is created), VXC_EIO, VXC_ENOMEM. */
 int vxc_tls_authority_create(const char *dir, unsigned days, struct vxc_error *err);
 
-struct vxc_tls_issue {
+struct vxc_tls_issue_request {
     unsigned days;
     bool wants_new_key;
     /* Results; the caller zeroes them. */
@@ -40,27 +40,27 @@ struct vxc_tls_issue {
  * names. An existing key is reused unless wants_new_key is set or the key is recorded as refused,
  * and ca.crt keeps its other CAs. Errors: VXC_EINVAL (invalid name, or no CA), VXC_EIO,
  * VXC_ENOMEM. */
-int vxc_tls_authority_issue(const char *dir, const char *name, struct vxc_tls_issue *request,
-                            struct vxc_error *err);
+int vxc_tls_authority_issue(const char *dir, const char *name,
+                            struct vxc_tls_issue_request *request, struct vxc_error *err);
 
 /* Records that a key is refused, so that it is not certified again. `path` is DIR/NAME or a file in
  * it, `key` a fingerprint. VXC_ENOTFOUND: DIR has no authority; VXC_EIO. */
-int vxc_tls_authority_record_refusal(const char *path, const char *key, struct vxc_error *err);
+int vxc_tls_authority_record_refused_key(const char *path, const char *key, struct vxc_error *err);
 
 /* A certificate and its private key in PEM, for callers that do not store them in a directory. */
-struct vxc_tls_pair {
+struct vxc_tls_key_pair {
     struct vxc_buffer certificate;
     struct vxc_buffer key;
 };
 
-/* Fills the empty `pair` with a new CA. Call vxc_tls_pair_deinit() even after VXC_ENOMEM. */
-int vxc_tls_pair_create_authority(struct vxc_tls_pair *pair, struct vxc_error *err);
+/* Fills the empty `pair` with a new CA. Call vxc_tls_key_pair_deinit() even after VXC_ENOMEM. */
+int vxc_tls_key_pair_create_authority(struct vxc_tls_key_pair *pair, struct vxc_error *err);
 /* Fills the empty `pair` with a certificate for the DNS name `name`. VXC_EINVAL: the issuer is
  * corrupt or has expired; the message calls it `origin`. */
-int vxc_tls_pair_issue(struct vxc_tls_pair *pair, const char *name,
-                       const struct vxc_tls_pair *issuer, const char *origin,
-                       struct vxc_error *err);
-void vxc_tls_pair_deinit(struct vxc_tls_pair *pair);
+int vxc_tls_key_pair_issue(struct vxc_tls_key_pair *pair, const char *name,
+                           const struct vxc_tls_key_pair *issuer, const char *origin,
+                           struct vxc_error *err);
+void vxc_tls_key_pair_deinit(struct vxc_tls_key_pair *pair);
 
 /* ---- describe.c ---- */
 
@@ -79,8 +79,9 @@ struct vxc_tls_certificate {
 
 /* Calls on_certificate for each certificate in a file, or in a directory's tls.crt and ca.crt.
  * Errors: VXC_ENOTFOUND, VXC_EINVAL. */
-int vxc_tls_describe(const char *path, void *data,
-                     void (*on_certificate)(void *data, const struct vxc_tls_certificate *one),
-                     struct vxc_error *err);
+int vxc_tls_describe_certificates(const char *path, void *data,
+                                  void (*on_certificate)(void *data,
+                                                         const struct vxc_tls_certificate *one),
+                                  struct vxc_error *err);
 
 #endif

@@ -4,24 +4,24 @@
 #include <openssl/x509v3.h>
 #include <stdio.h>
 
-static int64_t from_s(const X509 *certificate)
+static int64_t not_before_unix_s(const X509 *certificate)
 {
-    return vxc_tls_time(X509_get0_notBefore(certificate));
+    return vxc_tls_asn1_to_unix_time(X509_get0_notBefore(certificate));
 }
 
-static int64_t until_s(const X509 *certificate)
+static int64_t not_after_unix_s(const X509 *certificate)
 {
-    return vxc_tls_time(X509_get0_notAfter(certificate));
+    return vxc_tls_asn1_to_unix_time(X509_get0_notAfter(certificate));
 }
 
 int vxc_tls_check_dates(const X509 *certificate, int64_t now_s)
 {
-    return now_s >= until_s(certificate) ? X509_V_ERR_CERT_HAS_EXPIRED
-           : now_s < from_s(certificate) ? X509_V_ERR_CERT_NOT_YET_VALID
-                                         : X509_V_OK;
+    return now_s >= not_after_unix_s(certificate)   ? X509_V_ERR_CERT_HAS_EXPIRED
+           : now_s < not_before_unix_s(certificate) ? X509_V_ERR_CERT_NOT_YET_VALID
+                                                    : X509_V_OK;
 }
 
-bool vxc_tls_contains(const STACK_OF(X509) * list, const X509 *certificate)
+bool vxc_tls_list_contains_certificate(const STACK_OF(X509) * list, const X509 *certificate)
 {
     for (int i = 0; i < sk_X509_num(list); i++) {
         if (X509_cmp(sk_X509_value(list, i), certificate) == 0) {
@@ -57,12 +57,13 @@ static X509 *find_issuer(const struct vxc_tls_chain *chain, const STACK_OF(X509)
             int rank;
 
             if (X509_check_issued(candidate, subject) != X509_V_OK ||
-                vxc_tls_contains(chain->path, candidate) ||
+                vxc_tls_list_contains_certificate(chain->path, candidate) ||
                 X509_verify(subject, X509_get0_pubkey(candidate)) != 1) {
                 continue;
             }
             rank = (vxc_tls_check_dates(candidate, now_s) == X509_V_OK ? 2 : 0) + is_trusted;
-            if (rank > best_rank || (rank == best_rank && until_s(candidate) > until_s(best))) {
+            if (rank > best_rank ||
+                (rank == best_rank && not_after_unix_s(candidate) > not_after_unix_s(best))) {
                 best = candidate;
                 best_rank = rank;
             }
@@ -81,7 +82,7 @@ int vxc_tls_chain_build(struct vxc_tls_chain *chain, const STACK_OF(X509) * own,
         if (chain->path == NULL || X509_add_cert(chain->path, next, X509_ADD_FLAG_UP_REF) != 1) {
             return VXC_ENOMEM;
         }
-        chain->is_trusted = chain->is_trusted || vxc_tls_contains(ca, next);
+        chain->is_trusted = chain->is_trusted || vxc_tls_list_contains_certificate(ca, next);
         chain->has_root = X509_self_signed(next, 1) == 1;
         next = chain->has_root ? NULL : find_issuer(chain, own, ca, now_s);
     }
@@ -107,7 +108,7 @@ X509 *vxc_tls_chain_first_to_expire(const struct vxc_tls_chain *chain)
     for (int i = 1; i < sk_X509_num(chain->path); i++) {
         X509 *candidate = sk_X509_value(chain->path, i);
 
-        first = until_s(candidate) < until_s(first) ? candidate : first;
+        first = not_after_unix_s(candidate) < not_after_unix_s(first) ? candidate : first;
     }
     return first;
 }
@@ -124,7 +125,7 @@ bool vxc_tls_chain_verify(const struct vxc_tls_chain *chain, char *why, size_t s
         X509_STORE_CTX_set0_trusted_stack(check, top);
         X509_STORE_CTX_set_flags(check, X509_V_FLAG_NO_CHECK_TIME | X509_V_FLAG_PARTIAL_CHAIN);
         is_valid = X509_verify_cert(check) == 1;
-        vxc_tls_explain(check, "", why, size);
+        vxc_tls_explain_verify_error(check, "", why, size);
     }
     X509_STORE_CTX_free(check);
     sk_X509_free(top);

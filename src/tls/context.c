@@ -14,7 +14,7 @@ enum { CA, OWN, KEY };
 
 /* Rejects a world-writable key. A world-readable one is also unsafe, but only gets a warning,
  * because containers often mount it that way. */
-static int check_key_mode(const struct vxc_tls_context *context, struct vxc_error *err)
+static int check_key_file_permissions(const struct vxc_tls_context *context, struct vxc_error *err)
 {
     return (context->file_stats[KEY].st_mode & S_IWOTH) == 0
                ? 0
@@ -32,7 +32,7 @@ static int read_file(struct vxc_tls_context *context, int file, EVP_PKEY **key,
     const struct vxc_slice text = vxc_buffer_slice(&pem);
 
     if (rv == 0 && file == KEY) {
-        rv = check_key_mode(context, err);
+        rv = check_key_file_permissions(context, err);
         rv = rv != 0 ? rv : vxc_tls_read_key(context->dir, file_names[file], text, key, err);
     } else if (rv == 0) {
         rv = vxc_tls_read_certificates(context->dir, file_names[file], text,
@@ -43,7 +43,7 @@ static int read_file(struct vxc_tls_context *context, int file, EVP_PKEY **key,
 }
 
 /* A client may have neither certificate nor key. */
-static bool is_anonymous(const struct vxc_tls_context *context)
+static bool is_client_without_certificate(const struct vxc_tls_context *context)
 {
     for (int file = OWN; file <= KEY; file++) {
         char path[4096];
@@ -59,7 +59,7 @@ static bool is_anonymous(const struct vxc_tls_context *context)
 
 static int read_files(struct vxc_tls_context *context, EVP_PKEY **key, struct vxc_error *err)
 {
-    const int count = is_anonymous(context) ? 1 : VXC_TLS_FILES;
+    const int count = is_client_without_certificate(context) ? 1 : VXC_TLS_FILES;
     int rv = 0;
 
     for (int file = 0; rv == 0 && file < count; file++) {
@@ -75,20 +75,20 @@ static int read_files(struct vxc_tls_context *context, EVP_PKEY **key, struct vx
 }
 
 /* Rejects a certificate that no client would accept, regardless of trust and dates. */
-static int check_server(const struct vxc_tls_context *context, struct vxc_error *err)
+static int check_server_certificate(const struct vxc_tls_context *context, struct vxc_error *err)
 {
     const struct vxc_tls_chain *chain = &context->chain;
     X509 *own = sk_X509_value(context->own, 0);
     char text[VXC_ERROR_TEXT_MAX];
 
     if (!vxc_tls_is_for_servers(own)) {
-        vxc_tls_label(own, text);
+        vxc_tls_certificate_display_name(own, text);
         return vxc_error_set(err, VXC_EINVAL, "%s/%s: the certificate %s " VXC_TLS_NOT_FOR_SERVERS,
                              context->dir, file_names[OWN], text);
     }
     if (sk_X509_num(chain->path) == 1 && sk_X509_num(context->own) > 1 && !chain->is_trusted &&
         !chain->has_root) {
-        vxc_tls_name_label(X509_get_issuer_name(own), text);
+        vxc_tls_x509_name_for_display(X509_get_issuer_name(own), text);
         return vxc_error_set(err, VXC_EINVAL,
                              "%s/%s: the chain is broken: the first certificate was issued by %s, "
                              "not by one of those that follow it",
@@ -115,7 +115,7 @@ static int install_identity(struct vxc_tls_context *context, EVP_PKEY *key, stru
         sk_X509_free(issuers);
         return vxc_error_set(err, VXC_ENOMEM, "TLS: out of memory");
     }
-    rv = context->side == VXC_TLS_SERVER ? check_server(context, err) : 0;
+    rv = context->side == VXC_TLS_SERVER ? check_server_certificate(context, err) : 0;
     (void)sk_X509_shift(issuers);
     ERR_clear_error();
     if (rv == 0 && SSL_CTX_use_cert_and_key(context->ssl, own, key, issuers, 1) != 1) {
@@ -140,9 +140,10 @@ static int install_certificates(struct vxc_tls_context *context, EVP_PKEY *key,
     return context->own == NULL ? 0 : install_identity(context, key, err);
 }
 
-const char *vxc_tls_file_of(const struct vxc_tls_context *context, const X509 *certificate)
+const char *vxc_tls_certificate_file_name(const struct vxc_tls_context *context,
+                                          const X509 *certificate)
 {
-    return file_names[vxc_tls_contains(context->own, certificate) ? OWN : CA];
+    return file_names[vxc_tls_list_contains_certificate(context->own, certificate) ? OWN : CA];
 }
 
 static bool expires_before(const X509 *a, const X509 *b)
@@ -163,10 +164,10 @@ static void find_expiry(struct vxc_tls_context *context)
         first = expires_before(first, candidate) ? candidate : first;
     }
     first = in_chain == NULL || expires_before(first, in_chain) ? first : in_chain;
-    context->expiry.until_s = vxc_tls_time(X509_get0_notAfter(first));
-    context->expiry.file = vxc_tls_file_of(context, first);
+    context->expiry.until_s = vxc_tls_asn1_to_unix_time(X509_get0_notAfter(first));
+    context->expiry.file = vxc_tls_certificate_file_name(context, first);
     context->expiry.is_authority = first != sk_X509_value(context->own, 0);
-    vxc_tls_label(first, context->expiry.name);
+    vxc_tls_certificate_display_name(first, context->expiry.name);
 }
 
 /* An intermediate CA in ca.crt is trusted without its root. A client's certificate may have any
@@ -256,7 +257,7 @@ static bool is_same_time(struct timespec a, struct timespec b)
     return a.tv_sec == b.tv_sec && a.tv_nsec == b.tv_nsec;
 }
 
-bool vxc_tls_context_is_current(const struct vxc_tls_context *context)
+bool vxc_tls_context_files_are_unchanged(const struct vxc_tls_context *context)
 {
     for (int i = 0; i < VXC_TLS_FILES; i++) {
         const struct stat *file_stat = &context->file_stats[i];
@@ -276,7 +277,7 @@ bool vxc_tls_context_is_current(const struct vxc_tls_context *context)
     return true;
 }
 
-bool vxc_tls_context_key_is_private(const struct vxc_tls_context *context)
+bool vxc_tls_context_key_file_is_private(const struct vxc_tls_context *context)
 {
     return (context->file_stats[KEY].st_mode & S_IROTH) == 0;
 }
@@ -286,7 +287,7 @@ const struct vxc_tls_expiry *vxc_tls_context_expiry(const struct vxc_tls_context
     return &context->expiry;
 }
 
-int64_t vxc_tls_context_until_s(const struct vxc_tls_context *context)
+int64_t vxc_tls_context_expiry_unix_s(const struct vxc_tls_context *context)
 {
     return context->expiry.until_s;
 }

@@ -63,20 +63,22 @@ int vxc_tls_context_reload(struct vxc_tls_context *current, struct vxc_tls_conte
 bool vxc_tls_context_reload_is_due(const struct vxc_tls_context *context);
 /* Records that a server has denied this client, so that a reload accepts a certificate of any
  * issuer. Accepts NULL. */
-void vxc_tls_context_mark_denied(struct vxc_tls_context *context);
+void vxc_tls_context_note_server_denial(struct vxc_tls_context *context);
 
 /* ---- inspection ---- */
 
 /* Returns false if a file has changed since it was read. */
-bool vxc_tls_context_is_current(const struct vxc_tls_context *context);
+bool vxc_tls_context_files_are_unchanged(const struct vxc_tls_context *context);
 /* Returns false if the key is world-readable. */
-bool vxc_tls_context_key_is_private(const struct vxc_tls_context *context);
+bool vxc_tls_context_key_file_is_private(const struct vxc_tls_context *context);
 /* Returns VXC_EINVAL with the reason if peers would reject the local certificate now, whichever CAs
  * they trust. */
-int vxc_tls_context_check(const struct vxc_tls_context *context, struct vxc_error *err);
+int vxc_tls_context_check_own_certificate(const struct vxc_tls_context *context,
+                                          struct vxc_error *err);
 /* The earliest expiry in the local chain, or the latest one in ca.crt if that is earlier. Borrowed
  * from the context. */
 const struct vxc_tls_expiry *vxc_tls_context_expiry(const struct vxc_tls_context *context);
-int64_t vxc_tls_context_until_s(const struct vxc_tls_context *context); /* only the expiry time */
+int64_t
+vxc_tls_context_expiry_unix_s(const struct vxc_tls_context *context); /* only the expiry time */
 
 #endif

@@ -9,12 +9,14 @@
 #include <stdio.h>
 #include <time.h>
 
-static bool describe(const char *file, X509 *certificate, struct vxc_tls_certificate *one)
+static bool describe_certificate(const char *file, X509 *certificate,
+                                 struct vxc_tls_certificate *one)
 {
-    *one = (struct vxc_tls_certificate){.file = file,
-                                        .from_s = vxc_tls_time(X509_get0_notBefore(certificate)),
-                                        .until_s = vxc_tls_time(X509_get0_notAfter(certificate))};
-    vxc_tls_names(certificate, one->names, sizeof one->names);
+    *one = (struct vxc_tls_certificate){
+        .file = file,
+        .from_s = vxc_tls_asn1_to_unix_time(X509_get0_notBefore(certificate)),
+        .until_s = vxc_tls_asn1_to_unix_time(X509_get0_notAfter(certificate))};
+    vxc_tls_format_subject_alt_names(certificate, one->names, sizeof one->names);
     if (one->names[0] == '\0') {
         one->is_authority = X509_check_ca(certificate) != 0;
         vxc_tls_common_name(X509_get_subject_name(certificate), one->names, sizeof one->names);
@@ -25,12 +27,12 @@ static bool describe(const char *file, X509 *certificate, struct vxc_tls_certifi
 }
 
 /* The certificates of tls.crt and ca.crt; either list may be NULL. */
-struct listing {
+struct certificate_files {
     const char *files[2];
     STACK_OF(X509) * lists[2];
 };
 
-static int load_file(const char *path, struct listing *listing, struct vxc_error *err)
+static int load_file(const char *path, struct certificate_files *listing, struct vxc_error *err)
 {
     const char *slash = strrchr(path, '/');
     char dir[4096] = ".";
@@ -42,7 +44,8 @@ static int load_file(const char *path, struct listing *listing, struct vxc_error
     return vxc_tls_load_certificates(dir, listing->files[0], &listing->lists[0], err);
 }
 
-static int load_directory(const char *path, struct listing *listing, struct vxc_error *err)
+static int load_directory(const char *path, struct certificate_files *listing,
+                          struct vxc_error *err)
 {
     const int own = vxc_tls_load_certificates(path, listing->files[0], &listing->lists[0], err);
     int ca;
@@ -54,11 +57,12 @@ static int load_directory(const char *path, struct listing *listing, struct vxc_
     return ca == VXC_ENOTFOUND && own == 0 ? 0 : ca;
 }
 
-int vxc_tls_describe(const char *path, void *data,
-                     void (*on_certificate)(void *data, const struct vxc_tls_certificate *one),
-                     struct vxc_error *err)
+int vxc_tls_describe_certificates(const char *path, void *data,
+                                  void (*on_certificate)(void *data,
+                                                         const struct vxc_tls_certificate *one),
+                                  struct vxc_error *err)
 {
-    struct listing listing = {.files = {"tls.crt", "ca.crt"}};
+    struct certificate_files listing = {.files = {"tls.crt", "ca.crt"}};
     struct vxc_tls_chain chain = {0};
     const X509 *limit;
     struct stat file_stat;
@@ -77,7 +81,7 @@ int vxc_tls_describe(const char *path, void *data,
             X509 *certificate = sk_X509_value(listing.lists[file], i);
             struct vxc_tls_certificate one;
 
-            has_memory = describe(listing.files[file], certificate, &one);
+            has_memory = describe_certificate(listing.files[file], certificate, &one);
             one.limits_chain = certificate == limit && limit != sk_X509_value(chain.path, 0);
             if (has_memory) {
                 on_certificate(data, &one);

@@ -8,7 +8,7 @@
 #define EXTERNAL_GROUPS VXC_TLS_GROUPS ":P-384:P-521:X448"
 
 /* Third-party clients may be restricted to groups or a cipher that our own never need. */
-struct ssl_st *vxc_tls_external_create(const struct vxc_tls_context *context)
+struct ssl_st *vxc_tls_external_create_ssl(const struct vxc_tls_context *context)
 {
     char groups[] = EXTERNAL_GROUPS; /* OpenSSL's macro casts away const */
     SSL *ssl = SSL_new(context->ssl);
@@ -38,14 +38,14 @@ static void verify_chain(const struct vxc_tls_context *context, X509 *leaf,
         if (X509_verify_cert(check) == 1) {
             peer->problem[0] = '\0';
         } else {
-            vxc_tls_explain(check, "", peer->problem, sizeof peer->problem);
+            vxc_tls_explain_verify_error(check, "", peer->problem, sizeof peer->problem);
         }
     }
     X509_STORE_CTX_free(check);
 }
 
-bool vxc_tls_external_verify(const struct vxc_tls_context *context, const struct ssl_st *ssl,
-                             struct vxc_tls_peer_certificate *peer)
+bool vxc_tls_external_verify_client(const struct vxc_tls_context *context, const struct ssl_st *ssl,
+                                    struct vxc_tls_peer_certificate *peer)
 {
     X509 *leaf = SSL_get0_peer_certificate(ssl);
 
@@ -54,7 +54,7 @@ bool vxc_tls_external_verify(const struct vxc_tls_context *context, const struct
     }
     *peer = (struct vxc_tls_peer_certificate){0};
     verify_chain(context, leaf, SSL_get_peer_cert_chain(ssl), peer);
-    vxc_tls_names(leaf, peer->names, sizeof peer->names);
+    vxc_tls_format_subject_alt_names(leaf, peer->names, sizeof peer->names);
     if (!vxc_tls_fingerprint(leaf, peer->fingerprint) ||
         !vxc_tls_key_fingerprint(leaf, peer->key)) {
         (void)snprintf(peer->problem, sizeof peer->problem, "out of memory");

@@ -21,12 +21,12 @@ struct vxc_tls_peer_certificate {
 
 /* Returns an SSL object, or NULL if out of memory. The other library owns it, and it may outlive
  * the context. */
-struct ssl_st *vxc_tls_external_create(const struct vxc_tls_context *context);
+struct ssl_st *vxc_tls_external_create_ssl(const struct vxc_tls_context *context);
 
 /* Verifies the client's certificate against `context`, which may be newer than the connection.
  * False: the client has sent none. */
-bool vxc_tls_external_verify(const struct vxc_tls_context *context, const struct ssl_st *ssl,
-                             struct vxc_tls_peer_certificate *peer);
+bool vxc_tls_external_verify_client(const struct vxc_tls_context *context, const struct ssl_st *ssl,
+                                    struct vxc_tls_peer_certificate *peer);
 
 /* Sends close_notify if the connection is intact and that does not block. */
 void vxc_tls_external_shutdown(struct ssl_st *ssl);

@@ -37,7 +37,7 @@ static bool is_blank(uint8_t byte)
 /* Editors add byte order marks (BOMs) and CRLF, `cat` moves BOMs into the middle, and YAML adds
  * indentation. OpenSSL would silently skip such a PEM block. A BOM counts as a line break, because
  * a concatenated file begins there. The buffer needs capacity for two more bytes. */
-static void normalize(struct vxc_buffer *text)
+static void normalize_pem_text(struct vxc_buffer *text)
 {
     static const uint8_t mark[] = {0xef, 0xbb, 0xbf};
     uint8_t *data = text->data;
@@ -97,12 +97,12 @@ int vxc_tls_read_file(const char *dir, const char *name, struct vxc_buffer *text
         return vxc_error_set(err, failure == ENOMEM ? VXC_ENOMEM : VXC_EINVAL, "%s: %s", path,
                              strerror(failure));
     }
-    normalize(text); /* the last read, at EOF, left the spare capacity that this needs */
+    normalize_pem_text(text); /* the last read, at EOF, left the spare capacity that this needs */
     return 0;
 }
 
 /* Whether the text ends within a BEGIN line, which OpenSSL would treat as a comment. */
-static bool is_truncated(struct vxc_slice text)
+static bool ends_within_pem_begin_line(struct vxc_slice text)
 {
     static const char begin[] = "-----BEGIN ";
     const uint8_t *before = text.size < 2 ? NULL : memrchr(text.data, '\n', text.size - 1);
@@ -130,7 +130,7 @@ int vxc_tls_read_certificates(const char *dir, const char *name, struct vxc_slic
     code = ERR_peek_last_error();
     BIO_free(bio);
     if (found == NULL || sk_X509_num(found) == 0 || ERR_GET_REASON(code) != PEM_R_NO_START_LINE ||
-        is_truncated(text)) {
+        ends_within_pem_begin_line(text)) {
         const int count = sk_X509_num(found);
 
         sk_X509_pop_free(found, X509_free);
@@ -163,7 +163,7 @@ int vxc_tls_load_certificates(const char *dir, const char *name, STACK_OF(X509) 
 }
 
 /* Password callback that records the request and fails instead of prompting. */
-static int no_password(char *buffer, int size, int writing, void *data)
+static int refuse_password_prompt(char *buffer, int size, int writing, void *data)
 {
     (void)writing;
     if (size > 0) {
@@ -182,7 +182,8 @@ int vxc_tls_read_key(const char *dir, const char *name, struct vxc_slice text, E
     bool is_encrypted = memmem(text.data, text.size, "4,ENCRYPTED", strlen("4,ENCRYPTED")) != NULL;
 
     ERR_clear_error();
-    *key = bio == NULL ? NULL : PEM_read_bio_PrivateKey(bio, NULL, no_password, &is_encrypted);
+    *key = bio == NULL ? NULL
+                       : PEM_read_bio_PrivateKey(bio, NULL, refuse_password_prompt, &is_encrypted);
     BIO_free(bio);
     if (*key == NULL) {
         (void)vxc_error_set(err, VXC_EINVAL, "%s/%s: %s", dir, name,

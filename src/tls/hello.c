@@ -7,7 +7,7 @@ static const uint8_t version_alert[] = {0x15, 0x03, 0x03, 0, 2, /* fatal: */ 2, 
 
 const struct vxc_slice vxc_tls_version_alert = {version_alert, sizeof version_alert};
 
-enum vxc_tls_detection vxc_tls_detect(struct vxc_slice bytes)
+enum vxc_tls_detection vxc_tls_detect_client_hello(struct vxc_slice bytes)
 {
     static const struct {
         uint8_t at, value;
@@ -27,7 +27,7 @@ enum vxc_tls_detection vxc_tls_detect(struct vxc_slice bytes)
     return bytes.data[7] == 0 && bytes.data[8] == 1 ? VXC_TLS_IS_PLAINTEXT : VXC_TLS_IS_HELLO;
 }
 
-bool vxc_tls_claims_membership(struct vxc_slice hello)
+bool vxc_tls_hello_has_member_alpn(struct vxc_slice hello)
 {
     /* The type and size of the extension, and the size of the list. */
     static const char extension[] = "\0\020\0\013\0\011" VXC_TLS_MEMBER_ALPN;
@@ -40,7 +40,7 @@ bool vxc_tls_is_alert(struct vxc_slice record)
     return record.size > 0 && record.data[0] == version_alert[0];
 }
 
-size_t vxc_tls_whole_records(struct vxc_slice bytes)
+size_t vxc_tls_complete_records_size(struct vxc_slice bytes)
 {
     size_t whole = 0;
 

@@ -20,17 +20,17 @@ enum vxc_tls_detection {
     VXC_TLS_IS_PLAINTEXT
 };
 
-enum vxc_tls_detection vxc_tls_detect(struct vxc_slice bytes);
+enum vxc_tls_detection vxc_tls_detect_client_hello(struct vxc_slice bytes);
 
 /* The ALPN list in the ClientHello of a member. No server selects it. */
 #define VXC_TLS_MEMBER_ALPN "\010vxc-peer"
 
 /* Whether a ClientHello contains VXC_TLS_MEMBER_ALPN. That is unauthenticated, and only prioritizes
  * handshakes. */
-bool vxc_tls_claims_membership(struct vxc_slice hello);
+bool vxc_tls_hello_has_member_alpn(struct vxc_slice hello);
 
 /* Size of the complete records at the start of `bytes`. */
-size_t vxc_tls_whole_records(struct vxc_slice bytes);
+size_t vxc_tls_complete_records_size(struct vxc_slice bytes);
 
 /* Whether the record is a plaintext alert, which aborts the handshake. */
 bool vxc_tls_is_alert(struct vxc_slice record);

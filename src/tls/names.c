@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <time.h>
 
-void vxc_tls_names(const X509 *certificate, char *text, size_t size)
+void vxc_tls_format_subject_alt_names(const X509 *certificate, char *text, size_t size)
 {
     GENERAL_NAMES *names = X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
     size_t used = 0;
@@ -49,7 +49,7 @@ void vxc_tls_common_name(const X509_NAME *name, char *text, size_t size)
     }
 }
 
-void vxc_tls_name_label(const X509_NAME *name, char text[VXC_TLS_LABEL_SIZE])
+void vxc_tls_x509_name_for_display(const X509_NAME *name, char text[VXC_TLS_LABEL_SIZE])
 {
     vxc_tls_common_name(name, text, VXC_TLS_LABEL_SIZE);
     if (text[0] == '\0') {
@@ -63,11 +63,11 @@ void vxc_tls_name_label(const X509_NAME *name, char text[VXC_TLS_LABEL_SIZE])
     }
 }
 
-void vxc_tls_label(const X509 *certificate, char text[VXC_TLS_LABEL_SIZE])
+void vxc_tls_certificate_display_name(const X509 *certificate, char text[VXC_TLS_LABEL_SIZE])
 {
-    vxc_tls_names(certificate, text, VXC_TLS_LABEL_SIZE);
+    vxc_tls_format_subject_alt_names(certificate, text, VXC_TLS_LABEL_SIZE);
     if (text[0] == '\0') {
-        vxc_tls_name_label(X509_get_subject_name(certificate), text);
+        vxc_tls_x509_name_for_display(X509_get_subject_name(certificate), text);
     }
 }
 
@@ -97,7 +97,7 @@ bool vxc_tls_key_fingerprint(const X509 *certificate, char text[VXC_TLS_FINGERPR
     return hash(ASN1_ITEM_rptr(X509_PUBKEY), X509_get_X509_PUBKEY(certificate), text);
 }
 
-int64_t vxc_tls_time(const ASN1_TIME *time)
+int64_t vxc_tls_asn1_to_unix_time(const ASN1_TIME *time)
 {
     struct tm parts = {0};
 
@@ -118,37 +118,39 @@ void vxc_tls_time_text(int64_t time_s, char text[VXC_TLS_TIME_TEXT_SIZE])
 enum { SUBJECT_SIZE = 2 * VXC_TLS_LABEL_SIZE + 48 };
 
 /* Writes the phrase that names `culprit` at the start of a message. */
-static void put_subject(const X509 *leaf, const X509 *culprit, char text[SUBJECT_SIZE])
+static void format_certificate_reference(const X509 *leaf, const X509 *culprit,
+                                         char text[SUBJECT_SIZE])
 {
     char own[VXC_TLS_LABEL_SIZE];
     char issuer[VXC_TLS_LABEL_SIZE];
 
-    vxc_tls_label(leaf, own);
+    vxc_tls_certificate_display_name(leaf, own);
     if (culprit == NULL || X509_cmp(culprit, leaf) == 0) {
         (void)snprintf(text, SUBJECT_SIZE, "the certificate %s", own);
     } else {
-        vxc_tls_label(culprit, issuer);
+        vxc_tls_certificate_display_name(culprit, issuer);
         (void)snprintf(text, SUBJECT_SIZE, "the CA %s in the chain of %s", issuer, own);
     }
 }
 
-void vxc_tls_explain_dates(const X509 *leaf, const X509 *culprit, int verdict, char *text,
-                           size_t size)
+void vxc_tls_explain_date_error(const X509 *leaf, const X509 *culprit, int verdict, char *text,
+                                size_t size)
 {
     char subject[SUBJECT_SIZE];
     char date[VXC_TLS_TIME_TEXT_SIZE];
 
-    put_subject(leaf, culprit, subject);
+    format_certificate_reference(leaf, culprit, subject);
     if (verdict == X509_V_ERR_CERT_HAS_EXPIRED) {
-        vxc_tls_time_text(vxc_tls_time(X509_get0_notAfter(culprit)), date);
+        vxc_tls_time_text(vxc_tls_asn1_to_unix_time(X509_get0_notAfter(culprit)), date);
         (void)snprintf(text, size, "%s expired on %s", subject, date);
     } else {
-        vxc_tls_time_text(vxc_tls_time(X509_get0_notBefore(culprit)), date);
+        vxc_tls_time_text(vxc_tls_asn1_to_unix_time(X509_get0_notBefore(culprit)), date);
         (void)snprintf(text, size, "%s is not valid before %s", subject, date);
     }
 }
 
-void vxc_tls_explain(const X509_STORE_CTX *check, const char *expected, char *text, size_t size)
+void vxc_tls_explain_verify_error(const X509_STORE_CTX *check, const char *expected, char *text,
+                                  size_t size)
 {
     const X509 *leaf = X509_STORE_CTX_get0_cert(check);
     const X509 *culprit = X509_STORE_CTX_get_current_cert(check);
@@ -160,9 +162,9 @@ void vxc_tls_explain(const X509_STORE_CTX *check, const char *expected, char *te
         (void)snprintf(text, size, "no certificate was presented");
         return;
     }
-    put_subject(leaf, leaf, subject);
+    format_certificate_reference(leaf, leaf, subject);
     if (verdict == X509_V_ERR_CERT_HAS_EXPIRED || verdict == X509_V_ERR_CERT_NOT_YET_VALID) {
-        vxc_tls_explain_dates(leaf, culprit != NULL ? culprit : leaf, verdict, text, size);
+        vxc_tls_explain_date_error(leaf, culprit != NULL ? culprit : leaf, verdict, text, size);
         vxc_tls_time_text((int64_t)time(NULL), now);
         (void)snprintf(text + strlen(text), size - strlen(text), "; the local time is %s", now);
     } else if (verdict == X509_V_ERR_HOSTNAME_MISMATCH ||
@@ -180,7 +182,7 @@ void vxc_tls_explain(const X509_STORE_CTX *check, const char *expected, char *te
                verdict == X509_V_ERR_CERT_SIGNATURE_FAILURE) {
         (void)snprintf(text, size, "%s was issued by a CA that is not in ca.crt", subject);
     } else {
-        put_subject(leaf, culprit, subject);
+        format_certificate_reference(leaf, culprit, subject);
         (void)snprintf(text, size, "%s: %s", subject, X509_verify_cert_error_string(verdict));
     }
 }

@@ -36,8 +36,8 @@ static bool covers_a_name_of(X509 *certificate, const X509 *other)
 }
 
 /* A node does not know which name its clients expect, only that it is one of its current names. */
-static int check_names(const struct vxc_tls_context *current, const struct vxc_tls_context *next,
-                       struct vxc_error *err)
+static int check_server_names_overlap(const struct vxc_tls_context *current,
+                                      const struct vxc_tls_context *next, struct vxc_error *err)
 {
     char before[VXC_TLS_LABEL_SIZE];
     char after[VXC_TLS_LABEL_SIZE];
@@ -46,8 +46,8 @@ static int check_names(const struct vxc_tls_context *current, const struct vxc_t
         covers_a_name_of(leaf_of(current), leaf_of(next))) {
         return 0;
     }
-    vxc_tls_label(leaf_of(current), before);
-    vxc_tls_label(leaf_of(next), after);
+    vxc_tls_certificate_display_name(leaf_of(current), before);
+    vxc_tls_certificate_display_name(leaf_of(next), after);
     return vxc_error_set(err, VXC_EINVAL,
                          "%s/tls.crt: the certificate %s has no name in common with the one in use "
                          "(%s); to rename the node, include both names or restart it",
@@ -56,7 +56,8 @@ static int check_names(const struct vxc_tls_context *current, const struct vxc_t
 
 /* ---- validity ---- */
 
-int vxc_tls_context_check(const struct vxc_tls_context *context, struct vxc_error *err)
+int vxc_tls_context_check_own_certificate(const struct vxc_tls_context *context,
+                                          struct vxc_error *err)
 {
     const int64_t now_s = (int64_t)time(NULL);
     X509 *leaf = leaf_of(context);
@@ -68,9 +69,9 @@ int vxc_tls_context_check(const struct vxc_tls_context *context, struct vxc_erro
         const int verdict = vxc_tls_check_dates(cert, now_s);
 
         if (verdict != X509_V_OK) {
-            vxc_tls_explain_dates(leaf, cert, verdict, why, sizeof why);
+            vxc_tls_explain_date_error(leaf, cert, verdict, why, sizeof why);
             rv = vxc_error_set(err, VXC_EINVAL, "%s/%s: %s", context->dir,
-                               vxc_tls_file_of(context, cert), why);
+                               vxc_tls_certificate_file_name(context, cert), why);
         }
     }
     if (rv == 0 && leaf != NULL && !vxc_tls_chain_verify(&context->chain, why, sizeof why)) {
@@ -88,8 +89,8 @@ int vxc_tls_context_check(const struct vxc_tls_context *context, struct vxc_erro
 }
 
 /* A client certificate without a subjectAltName must not replace one that has it. */
-static int check_client_names(const struct vxc_tls_context *current,
-                              const struct vxc_tls_context *next, struct vxc_error *err)
+static int check_client_keeps_alt_names(const struct vxc_tls_context *current,
+                                        const struct vxc_tls_context *next, struct vxc_error *err)
 {
     if (X509_get_ext_by_NID(leaf_of(next), NID_subject_alt_name, -1) >= 0 ||
         X509_get_ext_by_NID(leaf_of(current), NID_subject_alt_name, -1) < 0) {
@@ -113,8 +114,8 @@ static bool has_valid_authority(const struct vxc_tls_context *context)
     return false;
 }
 
-static int check_authorities(const struct vxc_tls_context *current,
-                             const struct vxc_tls_context *next, struct vxc_error *err)
+static int check_valid_ca_remains(const struct vxc_tls_context *current,
+                                  const struct vxc_tls_context *next, struct vxc_error *err)
 {
     const X509 *first = sk_X509_value(next->ca, 0);
     char why[VXC_ERROR_TEXT_MAX];
@@ -122,8 +123,8 @@ static int check_authorities(const struct vxc_tls_context *current,
     if (has_valid_authority(next) || !has_valid_authority(current)) {
         return 0;
     }
-    vxc_tls_explain_dates(first, first, vxc_tls_check_dates(first, (int64_t)time(NULL)), why,
-                          sizeof why);
+    vxc_tls_explain_date_error(first, first, vxc_tls_check_dates(first, (int64_t)time(NULL)), why,
+                               sizeof why);
     return vxc_error_set(err, VXC_EINVAL, "%s/ca.crt contains no valid CA: %s", next->dir, why);
 }
 
@@ -141,8 +142,8 @@ static bool have_same_issuer(X509 *a, X509 *b)
 /* Peers may trust an authority that is not in the local ca.crt, so the chain cannot always be
  * verified here. It must then lead to the same issuer as the current chain, or include its root.
  * That catches a missing intermediate certificate, and the certificate of another cluster. */
-static int check_issuer(const struct vxc_tls_context *current, const struct vxc_tls_context *next,
-                        struct vxc_error *err)
+static int check_new_chain_issuer(const struct vxc_tls_context *current,
+                                  const struct vxc_tls_context *next, struct vxc_error *err)
 {
     const int count = sk_X509_num(next->chain.path);
     const bool was_self_signed = current->chain.has_root && sk_X509_num(current->chain.path) == 1;
@@ -159,7 +160,7 @@ static int check_issuer(const struct vxc_tls_context *current, const struct vxc_
             return 0;
         }
     }
-    vxc_tls_name_label(X509_get_issuer_name(vxc_tls_chain_top(&next->chain)), issuer);
+    vxc_tls_x509_name_for_display(X509_get_issuer_name(vxc_tls_chain_top(&next->chain)), issuer);
     return vxc_error_set(
         err, VXC_EINVAL,
         "%s/tls.crt: the chain is incomplete: its issuer %s is neither in tls.crt "
@@ -172,7 +173,7 @@ static int check_issuer(const struct vxc_tls_context *current, const struct vxc_
 static int check_replacement(const struct vxc_tls_context *current,
                              const struct vxc_tls_context *next, struct vxc_error *err)
 {
-    int rv = check_authorities(current, next, err);
+    int rv = check_valid_ca_remains(current, next, err);
 
     if (rv != 0 || leaf_of(current) == NULL) {
         return rv;
@@ -180,28 +181,28 @@ static int check_replacement(const struct vxc_tls_context *current,
     if (leaf_of(next) == NULL) { /* the client would lose its identity */
         return vxc_error_set(err, VXC_EINVAL, "%s/tls.crt and tls.key are missing", next->dir);
     }
-    if (vxc_tls_context_check(current, NULL) != 0) {
+    if (vxc_tls_context_check_own_certificate(current, NULL) != 0) {
         return 0; /* the current one is invalid anyway, and ca.crt must stay replaceable */
     }
-    rv = vxc_tls_context_check(next, err);
+    rv = vxc_tls_context_check_own_certificate(next, err);
     if (rv == 0 && !current->is_denied) {
-        rv = check_issuer(current, next, err);
+        rv = check_new_chain_issuer(current, next, err);
     }
     if (rv == 0) {
-        rv = next->side == VXC_TLS_SERVER ? check_names(current, next, err)
-                                          : check_client_names(current, next, err);
+        rv = next->side == VXC_TLS_SERVER ? check_server_names_overlap(current, next, err)
+                                          : check_client_keeps_alt_names(current, next, err);
     }
     return rv;
 }
 
 /* The time at which the whole chain becomes valid; 0 if no start date is in the future. */
-static int64_t pending_until_s(const struct vxc_tls_context *context, int64_t now_s)
+static int64_t chain_valid_from_unix_s(const struct vxc_tls_context *context, int64_t now_s)
 {
     int64_t last_s = 0;
 
     for (int i = 0; i < sk_X509_num(context->chain.path); i++) {
         const int64_t from_s =
-            vxc_tls_time(X509_get0_notBefore(sk_X509_value(context->chain.path, i)));
+            vxc_tls_asn1_to_unix_time(X509_get0_notBefore(sk_X509_value(context->chain.path, i)));
 
         last_s = from_s > now_s && from_s > last_s ? from_s : last_s;
     }
@@ -216,11 +217,11 @@ int vxc_tls_context_reload(struct vxc_tls_context *current, struct vxc_tls_conte
     int rv = 0;
 
     current->due_s = 0;
-    if (!vxc_tls_context_is_current(current)) {
+    if (!vxc_tls_context_files_are_unchanged(current)) {
         rv = vxc_tls_context_create(current->absolute_dir, current->side, &next, err);
     }
     if (next != NULL && (rv = check_replacement(current, next, err)) != 0) {
-        current->due_s = pending_until_s(next, now_s);
+        current->due_s = chain_valid_from_unix_s(next, now_s);
         vxc_tls_context_free(next);
         next = NULL;
     }
@@ -234,7 +235,7 @@ bool vxc_tls_context_reload_is_due(const struct vxc_tls_context *context)
     return context->due_s != 0 && (int64_t)time(NULL) >= context->due_s;
 }
 
-void vxc_tls_context_mark_denied(struct vxc_tls_context *context)
+void vxc_tls_context_note_server_denial(struct vxc_tls_context *context)
 {
     if (context != NULL) {
         context->is_denied = true;

@@ -85,7 +85,7 @@ static bool is_host_name(const char *name)
     return name[0] != '.' && strchr(name, ':') == NULL && name[strspn(name, "0123456789.")] != '\0';
 }
 
-static bool expect_name(struct vxc_tls_stream *stream, const char *name)
+static bool require_peer_name(struct vxc_tls_stream *stream, const char *name)
 {
     X509_VERIFY_PARAM *rules = SSL_get0_param(stream->ssl);
     size_t size = strlen(name);
@@ -101,7 +101,7 @@ static bool expect_name(struct vxc_tls_stream *stream, const char *name)
            (!is_host_name(name) || SSL_set_tlsext_host_name(stream->ssl, stream->name) == 1);
 }
 
-static bool claim_membership(struct vxc_tls_stream *stream)
+static bool offer_member_alpn(struct vxc_tls_stream *stream)
 {
     static const unsigned char list[] = VXC_TLS_MEMBER_ALPN;
 
@@ -123,8 +123,8 @@ int vxc_tls_stream_create(const struct vxc_tls_context *context, const char *nam
         stream->ssl = SSL_new(context->ssl);
         bio = BIO_new(bio_method);
     }
-    if (bio == NULL || stream->ssl == NULL || (name != NULL && !expect_name(stream, name)) ||
-        (context->is_dialer && !claim_membership(stream))) {
+    if (bio == NULL || stream->ssl == NULL || (name != NULL && !require_peer_name(stream, name)) ||
+        (context->is_dialer && !offer_member_alpn(stream))) {
         BIO_free(bio);
         vxc_tls_stream_free(stream);
         ERR_clear_error();
@@ -143,7 +143,7 @@ int vxc_tls_stream_create(const struct vxc_tls_context *context, const char *nam
     return 0;
 }
 
-struct ssl_st *vxc_tls_stream_share(struct vxc_tls_stream *stream)
+struct ssl_st *vxc_tls_stream_ref_ssl(struct vxc_tls_stream *stream)
 {
     SSL_set_bio(stream->ssl, NULL, NULL);
     (void)SSL_up_ref(stream->ssl); /* an atomic increment */
@@ -195,7 +195,7 @@ int vxc_tls_verify_peer(X509_STORE_CTX *check, void *data)
     if (is_valid) {
         return 1;
     }
-    vxc_tls_explain(check, stream->name, text, sizeof text);
+    vxc_tls_explain_verify_error(check, stream->name, text, sizeof text);
     vxc_free(stream->problem);
     stream->problem = vxc_strdup(text);
     if (stream->problem == NULL) {
@@ -206,12 +206,12 @@ int vxc_tls_verify_peer(X509_STORE_CTX *check, void *data)
     return stream->is_server || !stream->verifies_peer;
 }
 
-bool vxc_tls_stream_has_peer(const struct vxc_tls_stream *stream)
+bool vxc_tls_stream_has_peer_certificate(const struct vxc_tls_stream *stream)
 {
     return SSL_get0_peer_certificate(stream->ssl) != NULL;
 }
 
-const char *vxc_tls_stream_problem(const struct vxc_tls_stream *stream)
+const char *vxc_tls_stream_certificate_error(const struct vxc_tls_stream *stream)
 {
     return stream->problem == NULL ? "" : stream->problem;
 }
@@ -232,7 +232,7 @@ static bool is_trusted_without_dates(const SSL *ssl)
     return is_trusted;
 }
 
-const char *vxc_tls_stream_node_problem(const struct vxc_tls_stream *stream)
+const char *vxc_tls_stream_node_certificate_error(const struct vxc_tls_stream *stream)
 {
     X509 *certificate = SSL_get0_peer_certificate(stream->ssl);
 
@@ -248,13 +248,13 @@ const char *vxc_tls_stream_node_problem(const struct vxc_tls_stream *stream)
     return vxc_tls_is_for_servers(certificate) ? NULL : "its certificate " VXC_TLS_NOT_FOR_SERVERS;
 }
 
-void vxc_tls_stream_names(const struct vxc_tls_stream *stream, char *text, size_t size)
+void vxc_tls_stream_peer_names(const struct vxc_tls_stream *stream, char *text, size_t size)
 {
     const X509 *certificate = SSL_get0_peer_certificate(stream->ssl);
 
     text[0] = '\0';
     if (certificate != NULL) {
-        vxc_tls_names(certificate, text, size);
+        vxc_tls_format_subject_alt_names(certificate, text, size);
     }
 }
 
@@ -274,8 +274,8 @@ bool vxc_tls_stream_key_fingerprint(const struct vxc_tls_stream *stream,
     return certificate != NULL && vxc_tls_key_fingerprint(certificate, text);
 }
 
-bool vxc_tls_stream_binding(const struct vxc_tls_stream *stream,
-                            uint8_t binding[VXC_TLS_BINDING_SIZE])
+bool vxc_tls_stream_channel_binding(const struct vxc_tls_stream *stream,
+                                    uint8_t binding[VXC_TLS_BINDING_SIZE])
 {
     static const char label[] = "EXPORTER-vertx-cluster";
 

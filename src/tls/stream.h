@@ -3,8 +3,8 @@
  *     create → handshake until done → decrypt input, encrypt output
  *
  * A server completes the handshake with any peer certificate and records its defect
- * (vxc_tls_stream_problem), so that a protocol error can explain it. A client aborts the handshake
- * instead.
+ * (vxc_tls_stream_certificate_error), so that a protocol error can explain it. A client aborts the
+ * handshake instead.
  *
  * No I/O, and no clock except for certificate dates. One thread at a time.
  */
@@ -57,14 +57,14 @@ void vxc_tls_stream_rekey_after(struct vxc_tls_stream *stream, uint64_t records)
 /* ---- the peer's identity, after the handshake ---- */
 
 /* Whether the peer presented a certificate. */
-bool vxc_tls_stream_has_peer(const struct vxc_tls_stream *stream);
+bool vxc_tls_stream_has_peer_certificate(const struct vxc_tls_stream *stream);
 /* Why the peer's certificate is rejected; "" if it is valid or absent. */
-const char *vxc_tls_stream_problem(const struct vxc_tls_stream *stream);
+const char *vxc_tls_stream_certificate_error(const struct vxc_tls_stream *stream);
 /* Why the peer's certificate is invalid for a node, or NULL. Applies a client's rules except for
  * dates: an expired certificate must not cost the quorum. */
-const char *vxc_tls_stream_node_problem(const struct vxc_tls_stream *stream);
+const char *vxc_tls_stream_node_certificate_error(const struct vxc_tls_stream *stream);
 /* The peer certificate's DNS and URI names, space-separated. */
-void vxc_tls_stream_names(const struct vxc_tls_stream *stream, char *text, size_t size);
+void vxc_tls_stream_peer_names(const struct vxc_tls_stream *stream, char *text, size_t size);
 /* SHA-256 of the peer's certificate, in hex. Returns false without a certificate or memory. */
 bool vxc_tls_stream_fingerprint(const struct vxc_tls_stream *stream,
                                 char text[VXC_TLS_FINGERPRINT_TEXT_SIZE]);
@@ -73,11 +73,12 @@ bool vxc_tls_stream_key_fingerprint(const struct vxc_tls_stream *stream,
                                     char text[VXC_TLS_FINGERPRINT_TEXT_SIZE]);
 /* Channel binding: bytes that only this connection's two ends share, which exposes a man in the
  * middle. Returns false if out of memory. */
-bool vxc_tls_stream_binding(const struct vxc_tls_stream *stream,
-                            uint8_t binding[VXC_TLS_BINDING_SIZE]);
+bool vxc_tls_stream_channel_binding(const struct vxc_tls_stream *stream,
+                                    uint8_t binding[VXC_TLS_BINDING_SIZE]);
 
 /* Returns a reference to the SSL object of a new stream, for another library that performs the I/O
- * and frees it. The stream must outlive that I/O, and only reports vxc_tls_stream_problem(). */
-struct ssl_st *vxc_tls_stream_share(struct vxc_tls_stream *stream);
+ * and frees it. The stream must outlive that I/O, and only reports
+ * vxc_tls_stream_certificate_error(). */
+struct ssl_st *vxc_tls_stream_ref_ssl(struct vxc_tls_stream *stream);
 
 #endif

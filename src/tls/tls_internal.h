@@ -38,7 +38,7 @@ bool vxc_tls_chain_verify(const struct vxc_tls_chain *chain, char *why, size_t s
 
 /* X509_V_OK, X509_V_ERR_CERT_HAS_EXPIRED or X509_V_ERR_CERT_NOT_YET_VALID. */
 int vxc_tls_check_dates(const X509 *certificate, int64_t now_s);
-bool vxc_tls_contains(const STACK_OF(X509) * list, const X509 *certificate);
+bool vxc_tls_list_contains_certificate(const STACK_OF(X509) * list, const X509 *certificate);
 /* Whether the key usage and extended key usage allow server authentication. */
 bool vxc_tls_is_for_servers(X509 *certificate);
 #define VXC_TLS_NOT_FOR_SERVERS                                                                    \
@@ -65,7 +65,8 @@ struct vxc_tls_context {
 };
 
 /* The name of the file that one of the context's certificates comes from. */
-const char *vxc_tls_file_of(const struct vxc_tls_context *context, const X509 *certificate);
+const char *vxc_tls_certificate_file_name(const struct vxc_tls_context *context,
+                                          const X509 *certificate);
 
 /* ---- stream.c ---- */
 
@@ -96,7 +97,7 @@ const char *vxc_tls_last_error(void);
 /* ---- names.c ---- */
 
 /* A certificate's DNS and URI names, space-separated and truncated to fit. */
-void vxc_tls_names(const X509 *certificate, char *text, size_t size);
+void vxc_tls_format_subject_alt_names(const X509 *certificate, char *text, size_t size);
 /* SHA-256 of a certificate, in hex. Returns false if out of memory. */
 bool vxc_tls_fingerprint(const X509 *certificate, char text[VXC_TLS_FINGERPRINT_TEXT_SIZE]);
 /* SHA-256 of the certificate's DER SubjectPublicKeyInfo, in hex. */
@@ -104,16 +105,17 @@ bool vxc_tls_key_fingerprint(const X509 *certificate, char text[VXC_TLS_FINGERPR
 /* The first common name, truncated to fit; "" = there is none. */
 void vxc_tls_common_name(const X509_NAME *name, char *text, size_t size);
 /* Names a certificate in a message, in printable ASCII: its names, or else its subject. */
-void vxc_tls_label(const X509 *certificate, char text[VXC_TLS_LABEL_SIZE]);
-void vxc_tls_name_label(const X509_NAME *name, char text[VXC_TLS_LABEL_SIZE]);
-int64_t vxc_tls_time(const ASN1_TIME *time); /* seconds since 1970 */
+void vxc_tls_certificate_display_name(const X509 *certificate, char text[VXC_TLS_LABEL_SIZE]);
+void vxc_tls_x509_name_for_display(const X509_NAME *name, char text[VXC_TLS_LABEL_SIZE]);
+int64_t vxc_tls_asn1_to_unix_time(const ASN1_TIME *time); /* seconds since 1970 */
 /* "2036-12-21 21:12 UTC" */
 enum { VXC_TLS_TIME_TEXT_SIZE = 32 };
 void vxc_tls_time_text(int64_t time_s, char text[VXC_TLS_TIME_TEXT_SIZE]);
 /* Describes why a verification failed, and at which certificate. */
-void vxc_tls_explain(const X509_STORE_CTX *check, const char *expected, char *text, size_t size);
+void vxc_tls_explain_verify_error(const X509_STORE_CTX *check, const char *expected, char *text,
+                                  size_t size);
 /* Describes a failure of vxc_tls_check_dates() on `culprit`, which is `leaf` or an issuer. */
-void vxc_tls_explain_dates(const X509 *leaf, const X509 *culprit, int verdict, char *text,
-                           size_t size);
+void vxc_tls_explain_date_error(const X509 *leaf, const X509 *culprit, int verdict, char *text,
+                                size_t size);
 
 #endif

@@ -184,7 +184,8 @@ bool vxc_list_next_pair(struct vxc_list *list, struct vxc_slice *first, struct v
     return list->count > 0 && take_bytes(&c, first) && take_bytes(&c, second) && advance(list, &c);
 }
 
-bool vxc_list_next_multi(struct vxc_list *list, struct vxc_slice *key, struct vxc_list *items)
+bool vxc_list_next_multimap_entry(struct vxc_list *list, struct vxc_slice *key,
+                                  struct vxc_list *items)
 {
     struct cursor c = cursor_of(list->raw);
 

@@ -76,7 +76,8 @@ struct vxc_field_schema {
 /* Iterators: each removes the next item from *list, and returns false at the end. */
 bool vxc_list_next_item(struct vxc_list *list, struct vxc_slice *item);
 bool vxc_list_next_pair(struct vxc_list *list, struct vxc_slice *first, struct vxc_slice *second);
-bool vxc_list_next_multi(struct vxc_list *list, struct vxc_slice *key, struct vxc_list *items);
+bool vxc_list_next_multimap_entry(struct vxc_list *list, struct vxc_slice *key,
+                                  struct vxc_list *items);
 bool vxc_list_next_message(struct vxc_list *list, uint16_t *kind, struct vxc_slice *payload);
 
 /* Parses a count-prefixed list, as the state machine returns it. Errors: VXC_EPROTO. */

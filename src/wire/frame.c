@@ -161,7 +161,7 @@ void vxc_frame_cancel(struct vxc_buffer *out, size_t offset)
 }
 
 /* Whether vxc_frame_begin() succeeded in appending the header. */
-static bool was_begun(const struct vxc_buffer *out, size_t offset)
+static bool has_unfinished_frame_at(const struct vxc_buffer *out, size_t offset)
 {
     if (out->size < offset || out->size - offset < VXC_FRAME_HEADER_SIZE) {
         return false;
@@ -172,11 +172,11 @@ static bool was_begun(const struct vxc_buffer *out, size_t offset)
 
 /* Writes the size of the frame at `offset`, counting `more` bytes that are not in `out`. Removes
  * the frame on failure. */
-static int close_frame(struct vxc_buffer *out, size_t offset, size_t more, uint32_t size_max)
+static int write_frame_size(struct vxc_buffer *out, size_t offset, size_t more, uint32_t size_max)
 {
     int rv = 0;
 
-    if (!was_begun(out, offset)) {
+    if (!has_unfinished_frame_at(out, offset)) {
         rv = VXC_ENOMEM;
     } else if (more > size_max || out->size - offset > size_max - more) {
         rv = VXC_ETOOBIG;
@@ -189,10 +189,10 @@ static int close_frame(struct vxc_buffer *out, size_t offset, size_t more, uint3
     return 0;
 }
 
-int vxc_frame_finish_around(struct vxc_buffer *out, size_t offset, struct vxc_slice hole,
-                            size_t hole_at)
+int vxc_frame_finish_with_borrowed_bytes(struct vxc_buffer *out, size_t offset,
+                                         struct vxc_slice hole, size_t hole_at)
 {
-    int rv = close_frame(out, offset, hole.size, VXC_FRAME_SIZE_MAX);
+    int rv = write_frame_size(out, offset, hole.size, VXC_FRAME_SIZE_MAX);
     uint32_t crc;
     uint8_t *p;
 
@@ -209,15 +209,16 @@ int vxc_frame_finish_around(struct vxc_buffer *out, size_t offset, struct vxc_sl
     return 0;
 }
 
-/* Hot path for every reply: checksums in one pass, unlike vxc_frame_finish_around(). */
+/* Hot path for every reply: checksums in one pass, unlike
+ * vxc_frame_finish_with_borrowed_bytes(). */
 int vxc_frame_finish(struct vxc_buffer *out, size_t offset)
 {
-    return vxc_frame_finish_within(out, offset, VXC_FRAME_SIZE_MAX);
+    return vxc_frame_finish_with_size_limit(out, offset, VXC_FRAME_SIZE_MAX);
 }
 
-int vxc_frame_finish_within(struct vxc_buffer *out, size_t offset, uint32_t size_max)
+int vxc_frame_finish_with_size_limit(struct vxc_buffer *out, size_t offset, uint32_t size_max)
 {
-    int rv = close_frame(out, offset, 0, size_max);
+    int rv = write_frame_size(out, offset, 0, size_max);
     uint8_t *p;
 
     if (rv != 0) {
@@ -228,7 +229,7 @@ int vxc_frame_finish_within(struct vxc_buffer *out, size_t offset, uint32_t size
     return 0;
 }
 
-void vxc_frame_seal(uint8_t *frame, uint32_t request_id)
+void vxc_frame_rewrite_request_id(uint8_t *frame, uint32_t request_id)
 {
     vxc_store_u32(frame + AT_REQUEST_ID, request_id);
     vxc_store_u32(frame + AT_CHECKSUM, checksum_of(frame, vxc_load_u32(frame + AT_SIZE)));

@@ -73,12 +73,12 @@ size_t vxc_frame_begin_sequenced(struct vxc_buffer *out, uint8_t flags, uint16_t
  * instead. */
 int vxc_frame_finish(struct vxc_buffer *out, size_t offset);
 /* Like vxc_frame_finish(), with another size limit, for peer frames. */
-int vxc_frame_finish_within(struct vxc_buffer *out, size_t offset, uint32_t size_max);
+int vxc_frame_finish_with_size_limit(struct vxc_buffer *out, size_t offset, uint32_t size_max);
 void vxc_frame_cancel(struct vxc_buffer *out, size_t offset);
 /* Like vxc_frame_finish(), for a payload that includes `hole` without copying it. The sender
  * inserts those bytes at offset `hole_at` of `out`; size and checksum cover them. */
-int vxc_frame_finish_around(struct vxc_buffer *out, size_t offset, struct vxc_slice hole,
-                            size_t hole_at);
+int vxc_frame_finish_with_borrowed_bytes(struct vxc_buffer *out, size_t offset,
+                                         struct vxc_slice hole, size_t hole_at);
 
 /* The size in the header of a valid frame. */
 uint32_t vxc_frame_size(const uint8_t *frame);
@@ -87,6 +87,6 @@ uint32_t vxc_frame_size(const uint8_t *frame);
 int vxc_frame_put_fragment_header(struct vxc_buffer *out, size_t payload_size, bool has_more);
 
 /* Sets the request id and recomputes the checksum, for a modified copy of a finished frame. */
-void vxc_frame_seal(uint8_t *frame, uint32_t request_id);
+void vxc_frame_rewrite_request_id(uint8_t *frame, uint32_t request_id);
 
 #endif

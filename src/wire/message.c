@@ -12,7 +12,7 @@ enum { EXTENSION_FIRST = 100, PAYLOAD_SIZE_MAX = VXC_FRAME_SIZE_MAX - VXC_FRAME_
 
 /* ---- the tables, from message.def ---- */
 
-enum kind_of {
+enum message_kind_by_name {
     KIND_OF_none = 0,
 #define M(kind, NAME, name, role, reply) KIND_OF_##name = (kind),
     VXC_MESSAGE_MAP(M)
@@ -83,7 +83,7 @@ static const struct vxc_message_schema schemas[] = {VXC_MESSAGE_MAP(M)};
 
 enum { SCHEMAS_COUNT = sizeof schemas / sizeof schemas[0] };
 
-enum position_of {
+enum schema_index_by_name {
 #define M(kind, NAME, name, role, reply) POSITION_OF_##name,
     VXC_MESSAGE_MAP(M)
 #undef M
@@ -167,15 +167,16 @@ int vxc_message_encode(const struct vxc_message *message, struct vxc_buffer *out
     return 0;
 }
 
-static bool is_hole(const struct vxc_field_schema *field, const void *in, struct vxc_slice hole)
+static bool is_borrowed_field(const struct vxc_field_schema *field, const void *in,
+                              struct vxc_slice hole)
 {
     const struct vxc_slice *bytes = (const void *)((const char *)in + field->offset);
 
     return field->type == VXC_TYPE_BYTES && bytes->data == hole.data && bytes->size == hole.size;
 }
 
-int vxc_message_encode_around(const struct vxc_message *message, struct vxc_slice hole,
-                              struct vxc_buffer *out, size_t *hole_at)
+int vxc_message_encode_with_borrowed_field(const struct vxc_message *message, struct vxc_slice hole,
+                                           struct vxc_buffer *out, size_t *hole_at)
 {
     const struct vxc_message_schema *schema = vxc_message_schema(message->kind);
     size_t at = 0, size;
@@ -185,7 +186,8 @@ int vxc_message_encode_around(const struct vxc_message *message, struct vxc_slic
     if (schema == NULL) {
         return VXC_EKIND;
     }
-    while (at < schema->fields_count && !is_hole(&schema->fields[at], &message->join, hole)) {
+    while (at < schema->fields_count &&
+           !is_borrowed_field(&schema->fields[at], &message->join, hole)) {
         at++;
     }
     if (at == schema->fields_count) {
@@ -210,7 +212,8 @@ int vxc_message_encode_around(const struct vxc_message *message, struct vxc_slic
 }
 
 /* Appends the message as the payload of the frame at `offset`, and finishes the frame. */
-static int finish_with(const struct vxc_message *message, size_t offset, struct vxc_buffer *out)
+static int append_payload_and_finish_frame(const struct vxc_message *message, size_t offset,
+                                           struct vxc_buffer *out)
 {
     int rv = vxc_message_encode(message, out);
 
@@ -224,7 +227,8 @@ static int finish_with(const struct vxc_message *message, size_t offset, struct 
 int vxc_message_frame(const struct vxc_message *message, uint8_t flags, uint32_t request_id,
                       struct vxc_buffer *out)
 {
-    return finish_with(message, vxc_frame_begin(out, flags, message->kind, request_id), out);
+    return append_payload_and_finish_frame(
+        message, vxc_frame_begin(out, flags, message->kind, request_id), out);
 }
 
 int vxc_message_frame_sequenced(const struct vxc_message *message, uint8_t flags,
@@ -234,10 +238,10 @@ int vxc_message_frame_sequenced(const struct vxc_message *message, uint8_t flags
     size_t offset =
         vxc_frame_begin_sequenced(out, flags, message->kind, request_id, sequence, floor);
 
-    return finish_with(message, offset, out);
+    return append_payload_and_finish_frame(message, offset, out);
 }
 
-bool vxc_message_compares_lock(const struct vxc_msg_transaction *transaction)
+bool vxc_transaction_has_lock_condition(const struct vxc_msg_transaction *transaction)
 {
     struct vxc_list compares = transaction->compares;
     struct vxc_slice payload;

@@ -61,8 +61,8 @@ int vxc_message_encode(const struct vxc_message *message, struct vxc_buffer *out
 /* Like vxc_message_encode(), but does not copy the field whose slice is `hole` (same address and
  * size). The sender inserts those bytes at offset *hole_at of `out`. VXC_EINVAL if no field
  * matches. */
-int vxc_message_encode_around(const struct vxc_message *message, struct vxc_slice hole,
-                              struct vxc_buffer *out, size_t *hole_at);
+int vxc_message_encode_with_borrowed_field(const struct vxc_message *message, struct vxc_slice hole,
+                                           struct vxc_buffer *out, size_t *hole_at);
 
 /* Bytes that encode would append; 0 for an unknown kind. */
 size_t vxc_message_payload_size(const struct vxc_message *message);
@@ -122,7 +122,7 @@ static inline bool vxc_message_has_trait(uint16_t kind, unsigned traits)
 }
 
 /* Whether the transaction has a condition on a lock, which needs state format 6. */
-bool vxc_message_compares_lock(const struct vxc_msg_transaction *transaction);
+bool vxc_transaction_has_lock_condition(const struct vxc_msg_transaction *transaction);
 
 /* Converts a number to an optional field; UINT64_MAX means absent. */
 static inline vxc_field_OPT_U64 vxc_optional_number(uint64_t number)

@@ -7,7 +7,7 @@
 
 enum { SEGMENT_DIVISOR = 16, RESERVE_DIVISOR = 32 };
 
-struct vxc_capacity vxc_capacity_of(const char *path)
+struct vxc_capacity vxc_capacity_of_file_system(const char *path)
 {
     struct statvfs fs;
 

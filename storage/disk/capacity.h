@@ -10,7 +10,7 @@ struct vxc_capacity {
     uint64_t free; /* available to an unprivileged process */
 };
 
-struct vxc_capacity vxc_capacity_of(const char *path);
+struct vxc_capacity vxc_capacity_of_file_system(const char *path);
 
 /* Size of a log segment: 1/16 of the file system, clamped to the range in limits.h. */
 uint64_t vxc_capacity_segment_bytes(struct vxc_capacity capacity);

@@ -35,7 +35,7 @@ enum {
     DROP_BYTES = 4 * VXC_MIB,            /* aligned, because the kernel drops only whole folios */
 };
 
-int vxc_disk_open_block(int directory, const char *name, int flags, int *fd)
+int vxc_disk_open_direct(int directory, const char *name, int flags, int *fd)
 {
     int got = vxc_fork_safe_open(directory, name, flags | O_DIRECT);
 
@@ -105,12 +105,12 @@ static int check_sync_range_result(int rc)
                : vxc_error_from_errno(errno);
 }
 
-struct vxc_disk_trickle vxc_disk_trickle_temporary(void)
+struct vxc_disk_writeback_progress vxc_disk_writeback_for_temp_file(void)
 {
-    return (struct vxc_disk_trickle){TEMPORARY_DIRTY_BYTES, TEMPORARY_DIRTY_BYTES};
+    return (struct vxc_disk_writeback_progress){TEMPORARY_DIRTY_BYTES, TEMPORARY_DIRTY_BYTES};
 }
 
-int vxc_disk_trickle(struct vxc_disk_trickle *trickle, int fd, uint64_t size)
+int vxc_disk_trickle_writeback(struct vxc_disk_writeback_progress *trickle, int fd, uint64_t size)
 {
     const uint64_t previous_start = trickle->step_start;
     const uint64_t previous_end = trickle->step_end;
@@ -124,16 +124,16 @@ int vxc_disk_trickle(struct vxc_disk_trickle *trickle, int fd, uint64_t size)
                                                      (off_t)(previous_end - previous_start),
                                                      SYNC_FILE_RANGE_WAIT_BEFORE));
     }
-    *trickle = (struct vxc_disk_trickle){.step_start = previous_end, .step_end = size};
+    *trickle = (struct vxc_disk_writeback_progress){.step_start = previous_end, .step_end = size};
     return rv != 0
                ? rv
                : check_sync_range_result(sync_file_range(
                      fd, (off_t)previous_end, (off_t)(size - previous_end), SYNC_FILE_RANGE_WRITE));
 }
 
-int vxc_disk_write_out(int fd)
+int vxc_disk_write_back_file(int fd)
 {
-    struct vxc_disk_trickle trickle = {0};
+    struct vxc_disk_writeback_progress trickle = {0};
     struct stat status;
     uint64_t size, step;
     int rv = 0;
@@ -142,21 +142,21 @@ int vxc_disk_write_out(int fd)
         return vxc_error_from_errno(errno);
     }
     size = (uint64_t)status.st_size;
-    step = vxc_max_u64(TRICKLE_SIZE, vxc_disk_round_up(size / WRITE_OUT_STEPS_MAX));
+    step = vxc_max_u64(TRICKLE_SIZE, vxc_disk_round_up_to_block(size / WRITE_OUT_STEPS_MAX));
     for (uint64_t at = 0; rv == 0 && at < size;) {
         at = vxc_min_u64(size, at + step);
-        rv = vxc_disk_trickle(&trickle, fd, at);
+        rv = vxc_disk_trickle_writeback(&trickle, fd, at);
     }
     return rv;
 }
 
-int vxc_disk_write_out_range(int fd, uint64_t offset, uint64_t size)
+int vxc_disk_write_back_range(int fd, uint64_t offset, uint64_t size)
 {
     return check_sync_range_result(sync_file_range(
         fd, (off_t)offset, (off_t)size, SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER));
 }
 
-void vxc_disk_drop_behind(int fd, uint64_t before, uint64_t after)
+void vxc_disk_drop_cache_behind(int fd, uint64_t before, uint64_t after)
 {
     for (uint64_t step = before / DROP_BYTES; step < after / DROP_BYTES; step++) {
         const uint64_t cached_steps = vxc_memory_limit_get().bytes / 16 / DROP_BYTES;
@@ -300,7 +300,7 @@ bool vxc_disk_is_zero(const void *data, size_t size)
 
 void *vxc_disk_buffer_alloc(size_t size)
 {
-    return vxc_aligned_malloc(VXC_LOG_BLOCK_SIZE, (size_t)vxc_disk_round_up(size));
+    return vxc_aligned_malloc(VXC_LOG_BLOCK_SIZE, (size_t)vxc_disk_round_up_to_block(size));
 }
 
 void vxc_disk_buffer_free(void *memory)
@@ -308,7 +308,7 @@ void vxc_disk_buffer_free(void *memory)
     vxc_aligned_free(memory);
 }
 
-uint64_t vxc_disk_round_up(uint64_t size)
+uint64_t vxc_disk_round_up_to_block(uint64_t size)
 {
     return (size + VXC_LOG_BLOCK_SIZE - 1) / VXC_LOG_BLOCK_SIZE * VXC_LOG_BLOCK_SIZE;
 }

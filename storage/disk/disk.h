@@ -3,8 +3,8 @@
  *
  * Functions that can fail return 0 or a VXC_E... code and leave the cause in errno, so that the
  * caller can write the message. Reads and writes retry after EINTR and partial transfers. A
- * descriptor from vxc_disk_open_block() may use O_DIRECT, so its offsets, sizes and buffers must be
- * aligned to VXC_LOG_BLOCK_SIZE.
+ * descriptor from vxc_disk_open_direct() may use O_DIRECT, so its offsets, sizes and buffers must
+ * be aligned to VXC_LOG_BLOCK_SIZE.
  */
 #ifndef VXC_STORAGE_DISK_DISK_H
 #define VXC_STORAGE_DISK_DISK_H
@@ -16,7 +16,7 @@
 
 /* Opens a file in the directory, with O_DIRECT if the file system supports it. `flags` are those of
  * openat(2); a new file gets mode 0600. A forked child does not inherit the descriptor. */
-int vxc_disk_open_block(int directory, const char *name, int flags, int *fd);
+int vxc_disk_open_direct(int directory, const char *name, int flags, int *fd);
 
 /* Reads exactly `size` bytes. Returns VXC_EIO if the file is too short. */
 int vxc_disk_read(int fd, uint64_t offset, void *data, size_t size);
@@ -36,24 +36,24 @@ void vxc_disk_close_gradually(int fd, const atomic_bool *is_throttled);
 
 /* Incremental writeback of a large, growing file. The final flush has little to do, and a Raft log
  * write never queues behind more than two small steps. */
-struct vxc_disk_trickle {
+struct vxc_disk_writeback_progress {
     uint64_t step_start; /* start offset of the last step, which may still be in flight */
     uint64_t step_end;   /* end offset of the last step */
 };
 /* Initial state for a file that is never flushed. Its first bytes are left to the kernel, so a
  * small file is usually deleted before it reaches the disk. */
-struct vxc_disk_trickle vxc_disk_trickle_temporary(void);
+struct vxc_disk_writeback_progress vxc_disk_writeback_for_temp_file(void);
 /* Starts writeback of the new part of a file that has grown to `size`. May wait for the previous
  * step. The caller must handle an error, because a later flush will not report it again. */
-int vxc_disk_trickle(struct vxc_disk_trickle *trickle, int fd, uint64_t size);
+int vxc_disk_trickle_writeback(struct vxc_disk_writeback_progress *trickle, int fd, uint64_t size);
 /* Writes back all modified pages of an existing file, in small steps. */
-int vxc_disk_write_out(int fd);
+int vxc_disk_write_back_file(int fd);
 /* Writes the modified pages of a range and waits for them. `size` must not be 0. */
-int vxc_disk_write_out_range(int fd, uint64_t offset, uint64_t size);
+int vxc_disk_write_back_range(int fd, uint64_t offset, uint64_t size);
 
 /* A sequential reader or writer has advanced from `before` to `after`. Drops clean pages far behind
  * it, so that a file which is used once occupies at most 1/16 of the memory. */
-void vxc_disk_drop_behind(int fd, uint64_t before, uint64_t after);
+void vxc_disk_drop_cache_behind(int fd, uint64_t before, uint64_t after);
 
 /* Preallocates the file to `size` bytes. If the file system cannot do that, only the size is set
  * and *reserved is false, so writes may still run out of space. */
@@ -72,12 +72,12 @@ bool vxc_disk_is_fully_allocated(int fd, uint64_t size);
 
 bool vxc_disk_is_zero(const void *data, size_t size);
 
-/* Allocates a block-aligned buffer, for descriptors from vxc_disk_open_block(). */
+/* Allocates a block-aligned buffer, for descriptors from vxc_disk_open_direct(). */
 void *vxc_disk_buffer_alloc(size_t size);
 void vxc_disk_buffer_free(void *memory);
 
 /* `size` rounded up to whole blocks. */
-uint64_t vxc_disk_round_up(uint64_t size);
+uint64_t vxc_disk_round_up_to_block(uint64_t size);
 
 /* Disables copy-on-write (btrfs) for new files in the directory, so that allocated blocks can be
  * overwritten on a full disk. Our own checksums replace those of the file system. */

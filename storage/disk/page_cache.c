@@ -22,7 +22,7 @@ enum {
  * the step (a quarter of the window's size), modulo STEP_TAGS. */
 enum { OUTSIDE_WINDOW, NOT_YET_USED, FIRST_STEP, STEP_TAGS = 256 - FIRST_STEP };
 
-struct pages {
+struct page_range {
     size_t first, end;
 };
 
@@ -70,22 +70,23 @@ static void *address_of(const struct vxc_cache_window *w, size_t page)
 }
 
 /* Clamps the range to the file: it may start before the map, or be in a part that was appended. */
-static struct pages page_range_of(const struct vxc_cache_window *w, const void *address,
-                                  size_t size)
+static struct page_range page_range_of(const struct vxc_cache_window *w, const void *address,
+                                       size_t size)
 {
     const uintptr_t map = (uintptr_t)w->file.map;
     const uint64_t from = vxc_max_u64((uintptr_t)address, map) - map;
     const uint64_t to = vxc_max_u64((uintptr_t)address + size, map) - map;
 
-    return (struct pages){
+    return (struct page_range){
         (size_t)vxc_min_u64(from / w->page_size, w->page_count),
         (size_t)vxc_min_u64((to + w->page_size - 1) / w->page_size, w->page_count)};
 }
 
 /* Counts the uncached pages of a range, and calls `on_page` for each unless it is NULL. Pages count
  * as cached if mincore() fails. */
-static size_t find_uncached(struct vxc_cache_window *w, struct pages range, uint8_t state,
-                            void (*on_page)(struct vxc_cache_window *w, size_t page, uint8_t state))
+static size_t
+visit_uncached_pages(struct vxc_cache_window *w, struct page_range range, uint8_t state,
+                     void (*on_page)(struct vxc_cache_window *w, size_t page, uint8_t state))
 {
     size_t found = 0;
 
@@ -119,7 +120,7 @@ void vxc_cache_window_open(struct vxc_cache_window *w, struct vxc_mapped_file fi
     if (file.size <= cache.spare_bytes || file.map == NULL) {
         return;
     }
-    uncached = find_uncached(w, (struct pages){0, w->page_count}, 0, NULL);
+    uncached = visit_uncached_pages(w, (struct page_range){0, w->page_count}, 0, NULL);
     w->pages = uncached == 0 ? NULL : vxc_calloc(w->page_count, 1);
     if (w->pages != NULL) {
         w->fits = false;
@@ -154,28 +155,28 @@ static void drop_pages_in_state(struct vxc_cache_window *w, uint8_t state)
     }
 }
 
-static uint64_t step_at(const struct vxc_cache_window *w, uint64_t used_bytes)
+static uint64_t window_step_at(const struct vxc_cache_window *w, uint64_t used_bytes)
 {
     return used_bytes / (w->size_bytes / WINDOW_STEPS);
 }
 
-static uint8_t step_tag(uint64_t step)
+static uint8_t page_state_for_step(uint64_t step)
 {
     return (uint8_t)(FIRST_STEP + step % STEP_TAGS);
 }
 
 /* Drops the pages whose last use was in a step that ended at or before `used_bytes`. */
-static void drop_until(struct vxc_cache_window *w, uint64_t used_bytes)
+static void drop_steps_until(struct vxc_cache_window *w, uint64_t used_bytes)
 {
-    for (; w->dropped_steps < step_at(w, used_bytes); w->dropped_steps++) {
-        drop_pages_in_state(w, step_tag(w->dropped_steps));
+    for (; w->dropped_steps < window_step_at(w, used_bytes); w->dropped_steps++) {
+        drop_pages_in_state(w, page_state_for_step(w->dropped_steps));
     }
 }
 
 void vxc_cache_window_close(struct vxc_cache_window *w)
 {
     if (w->pages != NULL) {
-        drop_until(w, w->used_bytes + w->size_bytes);
+        drop_steps_until(w, w->used_bytes + w->size_bytes);
         drop_pages_in_state(w, NOT_YET_USED);
         vxc_free(w->pages);
     }
@@ -184,9 +185,9 @@ void vxc_cache_window_close(struct vxc_cache_window *w)
 
 /* ---- adding and using pages ---- */
 
-static uint8_t current_step_tag(const struct vxc_cache_window *w)
+static uint8_t page_state_for_current_step(const struct vxc_cache_window *w)
 {
-    return step_tag(step_at(w, w->used_bytes));
+    return page_state_for_step(window_step_at(w, w->used_bytes));
 }
 
 static void set_page_state(struct vxc_cache_window *w, size_t page, uint8_t state)
@@ -204,22 +205,23 @@ static void add_page(struct vxc_cache_window *w, size_t page, uint8_t state)
 }
 
 void vxc_cache_window_prefetch(struct vxc_cache_window *w, const void *address, size_t size,
-                               enum vxc_cache_need need)
+                               enum vxc_cache_expected_use need)
 {
     if (w->pages == NULL ||
-        find_uncached(w, page_range_of(w, address, size),
-                      need == VXC_CACHE_MAY_USE ? current_step_tag(w) : NOT_YET_USED,
-                      need == VXC_CACHE_USE_ONCE ? set_page_state : add_page) > 0) {
+        visit_uncached_pages(w, page_range_of(w, address, size),
+                             need == VXC_CACHE_MAY_USE ? page_state_for_current_step(w)
+                                                       : NOT_YET_USED,
+                             need == VXC_CACHE_USE_ONCE ? set_page_state : add_page) > 0) {
         vxc_cache_advice_will_need_mapped(address, size);
     }
 }
 
-bool vxc_cache_window_prefetch_needed(struct vxc_cache_window *w, const void *address, size_t size,
+bool vxc_cache_window_prefetch_sparse(struct vxc_cache_window *w, const void *address, size_t size,
                                       bool (*is_needed)(void *data, uint64_t from, uint64_t to),
                                       void *data)
 {
-    const struct pages range =
-        w->pages == NULL ? (struct pages){0} : page_range_of(w, address, size);
+    const struct page_range range =
+        w->pages == NULL ? (struct page_range){0} : page_range_of(w, address, size);
     const size_t count = range.end - range.first;
     unsigned char cached[CALL_PAGES_MAX];
     bool is_complete = true;
@@ -244,28 +246,28 @@ bool vxc_cache_window_prefetch_needed(struct vxc_cache_window *w, const void *ad
     return is_complete;
 }
 
-void vxc_cache_window_add(struct vxc_cache_window *w, const void *address, size_t size)
+void vxc_cache_window_add_faulted(struct vxc_cache_window *w, const void *address, size_t size)
 {
-    const struct pages range =
-        w->pages == NULL ? (struct pages){0} : page_range_of(w, address, size);
+    const struct page_range range =
+        w->pages == NULL ? (struct page_range){0} : page_range_of(w, address, size);
 
     for (size_t page = range.first; page < range.end; page++) {
-        add_page(w, page, current_step_tag(w));
+        add_page(w, page, page_state_for_current_step(w));
     }
 }
 
-void vxc_cache_window_use(struct vxc_cache_window *w, const void *address, size_t size)
+void vxc_cache_window_record_use(struct vxc_cache_window *w, const void *address, size_t size)
 {
-    struct pages range;
+    struct page_range range;
 
     if (w->pages == NULL) {
         return;
     }
-    drop_until(w, w->used_bytes - vxc_min_u64(w->size_bytes, w->used_bytes));
+    drop_steps_until(w, w->used_bytes - vxc_min_u64(w->size_bytes, w->used_bytes));
     range = page_range_of(w, address, size);
     for (size_t page = range.first; page < range.end; page++) {
         if (w->pages[page] != OUTSIDE_WINDOW) {
-            w->pages[page] = current_step_tag(w);
+            w->pages[page] = page_state_for_current_step(w);
         }
         w->used_bytes += vxc_min_u64(size, w->page_size);
     }

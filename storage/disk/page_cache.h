@@ -52,7 +52,7 @@ void vxc_cache_window_open(struct vxc_cache_window *window, struct vxc_mapped_fi
 /* Drops the pages that are still in the window. */
 void vxc_cache_window_close(struct vxc_cache_window *window);
 
-enum vxc_cache_need {
+enum vxc_cache_expected_use {
     VXC_CACHE_MAY_USE,  /* the pages are eventually dropped even if they are never used */
     VXC_CACHE_WILL_USE, /* the pages stay cached until they have been used */
     VXC_CACHE_USE_ONCE, /* like WILL_USE, but dropped even if there is spare memory */
@@ -60,18 +60,19 @@ enum vxc_cache_need {
 
 /* Like vxc_cache_advice_will_need_mapped(), and adds the uncached pages to the window. */
 void vxc_cache_window_prefetch(struct vxc_cache_window *window, const void *address, size_t size,
-                               enum vxc_cache_need need);
+                               enum vxc_cache_expected_use need);
 /* Prefetches the needed parts of a range, using VXC_CACHE_WILL_USE. `is_needed` is called in order
  * with the file offsets of each run of uncached pages, and decides whether to read it: an unneeded
  * run between cached pages would cost a separate request. Returns true if no run was skipped. */
-bool vxc_cache_window_prefetch_needed(struct vxc_cache_window *window, const void *address,
+bool vxc_cache_window_prefetch_sparse(struct vxc_cache_window *window, const void *address,
                                       size_t size,
                                       bool (*is_needed)(void *data, uint64_t from, uint64_t to),
                                       void *data);
 /* Adds to the window a range that a page fault has read. */
-void vxc_cache_window_add(struct vxc_cache_window *window, const void *address, size_t size);
+void vxc_cache_window_add_faulted(struct vxc_cache_window *window, const void *address,
+                                  size_t size);
 /* Records that the caller uses a range, after dropping the pages that were last used more than
  * size_bytes ago. */
-void vxc_cache_window_use(struct vxc_cache_window *window, const void *address, size_t size);
+void vxc_cache_window_record_use(struct vxc_cache_window *window, const void *address, size_t size);
 
 #endif

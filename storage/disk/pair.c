@@ -13,14 +13,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-struct copy {
+struct loaded_copy {
     uint8_t *bytes;    /* NULL when the file is missing */
     int rv;            /* 0 = valid; VXC_ENOTFOUND = missing; otherwise the validation error */
     uint64_t sequence; /* set if the copy is valid */
     struct vxc_error err;
 };
 
-static int init_names(struct vxc_pair *pair, const char *name)
+static int init_names(struct vxc_file_pair *pair, const char *name)
 {
     for (int i = 0; i < 2; i++) {
         int length = snprintf(pair->name[i], sizeof pair->name[i], "%s-%c", name, 'a' + i);
@@ -33,8 +33,8 @@ static int init_names(struct vxc_pair *pair, const char *name)
 }
 
 /* Reads and validates copy i. Returns only I/O and memory errors; sets copy->rv to the verdict. */
-static int load_copy(struct vxc_pair *pair, int i, int directory, bool read_only,
-                     vxc_pair_validate_cb validate, void *data, struct copy *copy,
+static int load_copy(struct vxc_file_pair *pair, int i, int directory, bool read_only,
+                     vxc_file_pair_validate_cb validate, void *data, struct loaded_copy *copy,
                      struct vxc_error *err)
 {
     struct stat st;
@@ -72,7 +72,7 @@ static int load_copy(struct vxc_pair *pair, int i, int directory, bool read_only
 }
 
 /* Returns the index of the newest valid copy, or an error. */
-static int choose_copy(const struct copy copies[2], struct vxc_error *err)
+static int choose_copy(const struct loaded_copy copies[2], struct vxc_error *err)
 {
     for (int i = 0; i < 2; i++) {
         /* A copy with a newer format or a foreign owner is not corrupt and must not be
@@ -95,12 +95,13 @@ static int choose_copy(const struct copy copies[2], struct vxc_error *err)
     return vxc_error_prefix(err, "neither copy is valid");
 }
 
-static void temporary_name(const struct vxc_pair *pair, int i, char part[VXC_PAIR_NAME_MAX + 8])
+static void temporary_name(const struct vxc_file_pair *pair, int i,
+                           char part[VXC_FILE_PAIR_NAME_MAX + 8])
 {
-    (void)snprintf(part, VXC_PAIR_NAME_MAX + 8, "%s.part", pair->name[i]);
+    (void)snprintf(part, VXC_FILE_PAIR_NAME_MAX + 8, "%s.part", pair->name[i]);
 }
 
-static int temporary_file_error(const struct vxc_pair *pair, int i, const char *step, int rv,
+static int temporary_file_error(const struct vxc_file_pair *pair, int i, const char *step, int rv,
                                 struct vxc_error *err)
 {
     return vxc_error_set(err, rv, "%s.part: %s: %s", pair->name[i], step, strerror(errno));
@@ -108,10 +109,10 @@ static int temporary_file_error(const struct vxc_pair *pair, int i, const char *
 
 /* Writes a copy under a temporary name, so that the final name never refers to a partial file.
  * Starts writeback immediately, so that the flushes of two copies overlap. */
-static int write_temporary_copy(struct vxc_pair *pair, int i, int directory, const void *bytes,
+static int write_temporary_copy(struct vxc_file_pair *pair, int i, int directory, const void *bytes,
                                 struct vxc_error *err)
 {
-    char part[VXC_PAIR_NAME_MAX + 8];
+    char part[VXC_FILE_PAIR_NAME_MAX + 8];
     int rv;
 
     temporary_name(pair, i, part);
@@ -128,9 +129,9 @@ static int write_temporary_copy(struct vxc_pair *pair, int i, int directory, con
 }
 
 /* Flushes the temporary file and renames it to its final name. */
-static int publish_copy(struct vxc_pair *pair, int i, int directory, struct vxc_error *err)
+static int publish_copy(struct vxc_file_pair *pair, int i, int directory, struct vxc_error *err)
 {
-    char part[VXC_PAIR_NAME_MAX + 8];
+    char part[VXC_FILE_PAIR_NAME_MAX + 8];
 
     temporary_name(pair, i, part);
     if (fsync(pair->fd[i]) != 0) {
@@ -144,7 +145,7 @@ static int publish_copy(struct vxc_pair *pair, int i, int directory, struct vxc_
 
 /* Exits, because the file's content on disk is unknown. The pair does not store its directory, so
  * the path for the message comes from /proc. */
-static _Noreturn void fatal_io_error(const struct vxc_pair *pair, int i, const char *what)
+static _Noreturn void fatal_io_error(const struct vxc_file_pair *pair, int i, const char *what)
 {
     const int errnum = errno;
     char link[32];
@@ -159,7 +160,7 @@ static _Noreturn void fatal_io_error(const struct vxc_pair *pair, int i, const c
 
 /* Returns VXC_ENOSPC, with errno set, if a copy-on-write file system (btrfs after a snapshot, ZFS)
  * has no space. Other failures are fatal. */
-static int overwrite_copy(struct vxc_pair *pair, int i, const void *bytes, const char **step)
+static int overwrite_copy(struct vxc_file_pair *pair, int i, const void *bytes, const char **step)
 {
     *step = "write";
     if (vxc_disk_write(pair->fd[i], 0, bytes, pair->size) == 0) {
@@ -176,7 +177,7 @@ static int overwrite_copy(struct vxc_pair *pair, int i, const void *bytes, const
 
 /* A copy whose write ran out of space may be torn, so the next store begins with it, while the
  * other one is intact. */
-static int overwrite_both(struct vxc_pair *pair, const void *bytes)
+static int overwrite_both(struct vxc_file_pair *pair, const void *bytes)
 {
     const int first = pair->torn;
     const char *step;
@@ -189,7 +190,7 @@ static int overwrite_both(struct vxc_pair *pair, const void *bytes)
     return rv;
 }
 
-static int sync_directory(const struct vxc_pair *pair, int directory, struct vxc_error *err)
+static int sync_directory(const struct vxc_file_pair *pair, int directory, struct vxc_error *err)
 {
     const int rv = vxc_disk_sync_directory(directory);
 
@@ -200,8 +201,8 @@ static int sync_directory(const struct vxc_pair *pair, int directory, struct vxc
 
 /* Rewrites the other copy from the chosen one and flushes both, because the bytes that were read
  * may not be durable yet. */
-static int repair_other_copy(struct vxc_pair *pair, int directory, const struct copy copies[2],
-                             int chosen, struct vxc_error *err)
+static int repair_other_copy(struct vxc_file_pair *pair, int directory,
+                             const struct loaded_copy copies[2], int chosen, struct vxc_error *err)
 {
     int other = 1 - chosen;
     int rv;
@@ -228,10 +229,11 @@ static int repair_other_copy(struct vxc_pair *pair, int directory, const struct 
     return rv != 0 ? rv : sync_directory(pair, directory, err);
 }
 
-int vxc_pair_open(struct vxc_pair *pair, int directory, const char *name, void *bytes, size_t size,
-                  bool read_only, vxc_pair_validate_cb validate, void *data, struct vxc_error *err)
+int vxc_file_pair_open(struct vxc_file_pair *pair, int directory, const char *name, void *bytes,
+                       size_t size, bool read_only, vxc_file_pair_validate_cb validate, void *data,
+                       struct vxc_error *err)
 {
-    struct copy copies[2] = {{.rv = VXC_ENOTFOUND}, {.rv = VXC_ENOTFOUND}};
+    struct loaded_copy copies[2] = {{.rv = VXC_ENOTFOUND}, {.rv = VXC_ENOTFOUND}};
     int chosen = -1;
     int rv = init_names(pair, name);
 
@@ -250,15 +252,15 @@ int vxc_pair_open(struct vxc_pair *pair, int directory, const char *name, void *
     if (rv == 0) {
         memcpy(bytes, copies[chosen].bytes, size);
     } else {
-        vxc_pair_close(pair);
+        vxc_file_pair_close(pair);
     }
     vxc_free(copies[0].bytes);
     vxc_free(copies[1].bytes);
     return rv;
 }
 
-int vxc_pair_create(struct vxc_pair *pair, int directory, const char *name, const void *bytes,
-                    size_t size, struct vxc_error *err)
+int vxc_file_pair_create(struct vxc_file_pair *pair, int directory, const char *name,
+                         const void *bytes, size_t size, struct vxc_error *err)
 {
     int rv = init_names(pair, name);
 
@@ -273,19 +275,19 @@ int vxc_pair_create(struct vxc_pair *pair, int directory, const char *name, cons
         rv = sync_directory(pair, directory, err);
     }
     if (rv != 0) {
-        vxc_pair_close(pair);
+        vxc_file_pair_close(pair);
     }
     return rv;
 }
 
-int vxc_pair_store(struct vxc_pair *pair, const void *bytes)
+int vxc_file_pair_store(struct vxc_file_pair *pair, const void *bytes)
 {
     vxc_check(pair->fd[0] >= 0);
     vxc_check(pair->fd[1] >= 0);
     return overwrite_both(pair, bytes);
 }
 
-void vxc_pair_close(struct vxc_pair *pair)
+void vxc_file_pair_close(struct vxc_file_pair *pair)
 {
     for (int i = 0; i < 2; i++) {
         if (pair->fd[i] >= 0) {

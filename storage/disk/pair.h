@@ -19,17 +19,17 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define VXC_PAIR_NAME_MAX 32 /* bytes of a file name, including the NUL */
+#define VXC_FILE_PAIR_NAME_MAX 32 /* bytes of a file name, including the NUL */
 
 /* Validates one copy. Returns 0 and sets *sequence if it is valid. After VXC_ECORRUPT the other
  * copy is used. Any other error (VXC_EVERSION, VXC_EFOREIGN) fails the open. */
-typedef int (*vxc_pair_validate_cb)(void *data, const void *bytes, size_t size, uint64_t *sequence,
-                                    struct vxc_error *err);
+typedef int (*vxc_file_pair_validate_cb)(void *data, const void *bytes, size_t size,
+                                         uint64_t *sequence, struct vxc_error *err);
 
-struct vxc_pair {
-    int fd[2];                       /* copies a and b; -1 if missing in a read-only pair */
-    char name[2][VXC_PAIR_NAME_MAX]; /* "vote-a", "vote-b" */
-    size_t size;                     /* bytes of each file */
+struct vxc_file_pair {
+    int fd[2];                            /* copies a and b; -1 if missing in a read-only pair */
+    char name[2][VXC_FILE_PAIR_NAME_MAX]; /* "vote-a", "vote-b" */
+    size_t size;                          /* bytes of each file */
     int torn;      /* index of the copy to write first; it may be torn after VXC_ENOSPC */
     bool repaired; /* open found one copy corrupt and rewrote it */
 };
@@ -38,17 +38,18 @@ struct vxc_pair {
  * Unless `read_only`, both copies are equal and durable on return. Fails with VXC_ENOTFOUND if
  * neither exists, VXC_ECORRUPT (with file and offset), VXC_EIO, VXC_EREADONLY or the error of
  * `validate`. */
-int vxc_pair_open(struct vxc_pair *pair, int directory, const char *name, void *bytes, size_t size,
-                  bool read_only, vxc_pair_validate_cb validate, void *data, struct vxc_error *err);
+int vxc_file_pair_open(struct vxc_file_pair *pair, int directory, const char *name, void *bytes,
+                       size_t size, bool read_only, vxc_file_pair_validate_cb validate, void *data,
+                       struct vxc_error *err);
 
 /* Creates both files with these bytes; durable on return. VXC_ENOSPC, VXC_EREADONLY, VXC_EIO. */
-int vxc_pair_create(struct vxc_pair *pair, int directory, const char *name, const void *bytes,
-                    size_t size, struct vxc_error *err);
+int vxc_file_pair_create(struct vxc_file_pair *pair, int directory, const char *name,
+                         const void *bytes, size_t size, struct vxc_error *err);
 
 /* Overwrites both copies; durable on return. VXC_ENOSPC: the copies hold the old bytes or the new
  * ones, and the next open may find either. */
-int vxc_pair_store(struct vxc_pair *pair, const void *bytes);
+int vxc_file_pair_store(struct vxc_file_pair *pair, const void *bytes);
 
-void vxc_pair_close(struct vxc_pair *pair);
+void vxc_file_pair_close(struct vxc_file_pair *pair);
 
 #endif

@@ -15,12 +15,12 @@
 #include <stdint.h>
 
 enum {
-    VXC_SWEEP_REQUESTS_MAX = 4,           /* in flight; other disk I/O queues behind them */
-    VXC_SWEEP_GAP_BYTES_MAX = 128 * 1024, /* reading this costs about as much as a request */
+    VXC_PAGE_QUEUE_REQUESTS_MAX = 4,           /* in flight; other disk I/O queues behind them */
+    VXC_PAGE_QUEUE_GAP_BYTES_MAX = 128 * 1024, /* reading this costs about as much as a request */
 };
 
 /* The mapped file and the read budget, shared by all queues of one walk over the file. */
-struct vxc_sweep_file {
+struct vxc_page_queue_source {
     const uint8_t *map;
     uint64_t page_size;    /* bytes */
     uint64_t memory_bytes; /* memory available to the process; limits the size of a queue */
@@ -29,8 +29,8 @@ struct vxc_sweep_file {
 };
 
 /* Initialize by setting `file` and zeroing the rest. */
-struct vxc_sweep {
-    struct vxc_sweep_file *file;
+struct vxc_page_queue {
+    struct vxc_page_queue_source *file;
     /* data for the visitor; appended by the caller, and cleared after the visits */
     struct vxc_buffer notes;
     /* private */
@@ -40,16 +40,17 @@ struct vxc_sweep {
 };
 
 /* A nonzero result stops the visits. */
-typedef int (*vxc_sweep_visit_cb)(void *data, uint64_t page, const uint8_t *note);
+typedef int (*vxc_page_queue_visit_cb)(void *data, uint64_t page, const uint8_t *note);
 
 /* Queues `count` pages. `note_at` is an offset in `notes`. VXC_ENOMEM. */
-int vxc_sweep_add(struct vxc_sweep *sweep, uint64_t page, uint64_t count, size_t note_at);
+int vxc_page_queue_add(struct vxc_page_queue *queue, uint64_t page, uint64_t count, size_t note_at);
 /* Whether the caller should visit the queued pages before adding more, to limit memory use. */
-bool vxc_sweep_is_due(const struct vxc_sweep *sweep);
-int vxc_sweep_run(struct vxc_sweep *sweep, void *data, vxc_sweep_visit_cb on_visit);
+bool vxc_page_queue_is_full(const struct vxc_page_queue *queue);
+int vxc_page_queue_visit_sorted(struct vxc_page_queue *queue, void *data,
+                                vxc_page_queue_visit_cb on_visit);
 /* Whether the current request has read these pages as a gap between queued ranges. If so, the
  * caller uses them now, and their cost is refunded. */
-bool vxc_sweep_claim_gap(struct vxc_sweep *sweep, uint64_t page, uint64_t count);
-void vxc_sweep_deinit(struct vxc_sweep *sweep);
+bool vxc_page_queue_take_if_just_read(struct vxc_page_queue *queue, uint64_t page, uint64_t count);
+void vxc_page_queue_deinit(struct vxc_page_queue *queue);
 
 #endif

@@ -53,7 +53,7 @@ enum vxc_volume vxc_volume_classify(const char *type)
 }
 
 /* Fallback without /proc: recognizes the most important types by their magic numbers. */
-static const char *name_of_magic(int fd)
+static const char *type_name_from_magic(int fd)
 {
     struct statfs fs;
 
@@ -75,7 +75,7 @@ static const char *name_of_magic(int fd)
 }
 
 /* A line is "36 35 98:0 /root /mount options fields… - type source options". */
-static bool find_type(FILE *mounts, dev_t device, char type[VXC_VOLUME_TYPE_SIZE])
+static bool find_type_in_mountinfo(FILE *mounts, dev_t device, char type[VXC_VOLUME_TYPE_SIZE])
 {
     char line[8192];
     bool found = false;
@@ -102,11 +102,11 @@ enum vxc_volume vxc_volume_of(int fd, char type[VXC_VOLUME_TYPE_SIZE])
 
     type[0] = '\0';
     if (mounts != NULL) {
-        found = fstat(fd, &st) == 0 && find_type(mounts, st.st_dev, type);
+        found = fstat(fd, &st) == 0 && find_type_in_mountinfo(mounts, st.st_dev, type);
         (void)fclose(mounts); /* opened for reading */
     }
     if (!found) {
-        (void)snprintf(type, VXC_VOLUME_TYPE_SIZE, "%s", name_of_magic(fd));
+        (void)snprintf(type, VXC_VOLUME_TYPE_SIZE, "%s", type_name_from_magic(fd));
     }
     return vxc_volume_classify(type);
 }

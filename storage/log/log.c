@@ -18,16 +18,16 @@ enum { READ_ONLY_ATTEMPTS = 3 };
 
 /* ---- the base record ---- */
 
-struct base_check {
+struct base_validation_context {
     const struct vxc_log_options *options;
 };
 
 /* Validates one copy of the base record. A copy from another node or cluster fails the open,
  * because a repair must never change the log's owner. */
-static int check_base_copy(void *data, const void *bytes, size_t size, uint64_t *sequence,
-                           struct vxc_error *err)
+static int validate_base_record_file(void *data, const void *bytes, size_t size, uint64_t *sequence,
+                                     struct vxc_error *err)
 {
-    const struct vxc_log_options *o = ((struct base_check *)data)->options;
+    const struct vxc_log_options *o = ((struct base_validation_context *)data)->options;
     struct vxc_log_base_record record;
     const struct vxc_log_identity *id = &record.identity;
     int rv = vxc_log_base_decode(vxc_slice(bytes, size), &record, err);
@@ -61,7 +61,7 @@ int log_base_store(struct vxc_log *log, struct vxc_log_base_record record)
     /* A failed store also uses up its sequence number, because it may leave a copy on disk. */
     record.sequence = ++log->record.sequence;
     vxc_log_base_encode(&record, bytes);
-    rv = vxc_pair_store(&log->base_pair, bytes);
+    rv = vxc_file_pair_store(&log->base_pair, bytes);
     if (rv == 0) {
         log->record = record;
     }
@@ -181,7 +181,7 @@ static int base_create(struct vxc_log *log, const struct vxc_log_options *option
                                      .start_sequence = 1};
     clock->random(clock->data, &log->record.identity.log_id, sizeof log->record.identity.log_id);
     vxc_log_base_encode(&log->record, bytes);
-    rv = vxc_pair_create(&log->base_pair, log->dir_fd, "base", bytes, sizeof bytes, err);
+    rv = vxc_file_pair_create(&log->base_pair, log->dir_fd, "base", bytes, sizeof bytes, err);
     return rv == 0 ? 0 : vxc_error_prefix(err, "%s", log->path);
 }
 
@@ -189,17 +189,17 @@ static int base_open(struct vxc_log *log, const struct vxc_log_options *options,
                      struct vxc_error *err)
 {
     uint8_t bytes[VXC_LOG_BASE_SIZE];
-    struct base_check check = {options};
+    struct base_validation_context check = {options};
     struct vxc_log_base base;
     uint8_t *configuration;
-    int rv = vxc_pair_open(&log->base_pair, log->dir_fd, "base", bytes, sizeof bytes,
-                           log->read_only, check_base_copy, &check, err);
+    int rv = vxc_file_pair_open(&log->base_pair, log->dir_fd, "base", bytes, sizeof bytes,
+                                log->read_only, validate_base_record_file, &check, err);
 
     if (rv == VXC_ENOTFOUND) {
         rv = base_create(log, options, err);
     } else if (rv == 0) {
         rv = vxc_log_base_decode(vxc_slice(bytes, sizeof bytes), &log->record, err);
-        vxc_check(rv == 0); /* validated by check_base_copy() */
+        vxc_check(rv == 0); /* validated by validate_base_record_file() */
     } else {
         (void)vxc_error_prefix(err, "%s", log->path);
     }
@@ -229,21 +229,21 @@ static int base_open(struct vxc_log *log, const struct vxc_log_options *options,
 
 /* A running node may recycle or remove segments while a read-only log reads them, which is not
  * corruption. Returns VXC_EBUSY if the node has dropped `segment`, and otherwise `rv`. */
-static int check_not_dropped(const struct vxc_log *log, uint64_t segment, int rv,
-                             struct vxc_error *err)
+static int detect_concurrent_compaction(const struct vxc_log *log, uint64_t segment, int rv,
+                                        struct vxc_error *err)
 {
     const struct vxc_log_options any_owner = {0};
-    struct base_check check = {&any_owner};
+    struct base_validation_context check = {&any_owner};
     struct vxc_log_base_record now;
     uint8_t bytes[VXC_LOG_BASE_SIZE];
-    struct vxc_pair pair = {.fd = {-1, -1}};
+    struct vxc_file_pair pair = {.fd = {-1, -1}};
     struct vxc_error ignored;
 
-    if (!log->read_only || vxc_pair_open(&pair, log->dir_fd, "base", bytes, sizeof bytes, true,
-                                         check_base_copy, &check, &ignored) != 0) {
+    if (!log->read_only || vxc_file_pair_open(&pair, log->dir_fd, "base", bytes, sizeof bytes, true,
+                                              validate_base_record_file, &check, &ignored) != 0) {
         return rv;
     }
-    vxc_pair_close(&pair);
+    vxc_file_pair_close(&pair);
     if (vxc_log_base_decode(vxc_slice(bytes, sizeof bytes), &now, NULL) != 0 ||
         now.first_segment <= segment) {
         return rv;
@@ -254,16 +254,16 @@ static int check_not_dropped(const struct vxc_log *log, uint64_t segment, int rv
                          log->path);
 }
 
-static int explain_read_failure(const struct vxc_log *log, int rv, struct vxc_error *err)
+static int classify_read_failure(const struct vxc_log *log, int rv, struct vxc_error *err)
 {
-    return rv == 0 ? 0 : check_not_dropped(log, log->record.first_segment, rv, err);
+    return rv == 0 ? 0 : detect_concurrent_compaction(log, log->record.first_segment, rv, err);
 }
 
 /* ---- opening and closing ---- */
 
-static uint64_t segment_size_of(uint64_t option, uint64_t default_size)
+static uint64_t effective_segment_size(uint64_t option, uint64_t default_size)
 {
-    return vxc_max_u64(vxc_disk_round_up(option == 0 ? default_size : option),
+    return vxc_max_u64(vxc_disk_round_up_to_block(option == 0 ? default_size : option),
                        2 * VXC_LOG_BLOCK_SIZE);
 }
 
@@ -279,10 +279,11 @@ static struct vxc_log *log_create(const char *path, const struct vxc_log_options
     log->reader.fd = -1;
     log->read_only = options->read_only;
     log->may_omit_trailing = options->may_omit_trailing || !options->read_only;
-    log->segment_size_max = segment_size_of(options->segment_size, VXC_LOG_SEGMENT_SIZE);
-    log->segment_size_first = vxc_min_u64(
-        segment_size_of(options->first_segment_size, log->segment_size_max), log->segment_size_max);
-    log->segment_size = log->pair_size = log->segment_size_first;
+    log->segment_size_max = effective_segment_size(options->segment_size, VXC_LOG_SEGMENT_SIZE);
+    log->segment_size_first =
+        vxc_min_u64(effective_segment_size(options->first_segment_size, log->segment_size_max),
+                    log->segment_size_max);
+    log->segment_size = log->recycled_size_min = log->segment_size_first;
     log->unit_capacity = LOG_UNIT_CAPACITY_MIN;
     log->unit_target = LOG_UNIT_SIZE_TARGET;
     if (log->unit_target > log->segment_size_max / LOG_UNITS_PER_SEGMENT_MIN) {
@@ -309,7 +310,7 @@ static void log_free(struct vxc_log *log)
     log_unit_deinit(log);
     log_read_deinit(log);
     vxc_log_index_deinit(&log->index);
-    vxc_pair_close(&log->base_pair);
+    vxc_file_pair_close(&log->base_pair);
     if (log->dir_fd >= 0) {
         (void)close(log->dir_fd); /* read-only */
     }
@@ -326,7 +327,7 @@ static int prepare_for_writing(struct vxc_log *log, struct vxc_error *err)
     const struct log_segment *current = log_segment_current(log);
     int rv = 0;
 
-    log_growth_resume(log);
+    log_growth_init_from_segments(log);
     if (current != NULL && log->record.head_segment < current->number) {
         struct vxc_log_base_record record = log->record;
 
@@ -347,8 +348,8 @@ static int prepare_for_writing(struct vxc_log *log, struct vxc_error *err)
     return rv;
 }
 
-static int open_once(const char *path, const struct vxc_log_options *options,
-                     struct vxc_log_device *device, struct vxc_log **out, struct vxc_error *err)
+static int try_open_log(const char *path, const struct vxc_log_options *options,
+                        struct vxc_log_device *device, struct vxc_log **out, struct vxc_error *err)
 {
     struct vxc_log *log = log_create(path, options);
     int rv;
@@ -368,10 +369,11 @@ static int open_once(const char *path, const struct vxc_log_options *options,
         log->device = device;
     }
     if (rv == 0) {
-        rv = explain_read_failure(log, log_recover(log, err), err);
+        rv = classify_read_failure(log, log_recover(log, err), err);
     }
     if (rv == 0) { /* a segment that was recycled during the scan looks like the end of the log */
-        rv = check_not_dropped(log, log->next_segment - (log->segment_count > 0 ? 1 : 0), 0, err);
+        rv = detect_concurrent_compaction(log, log->next_segment - (log->segment_count > 0 ? 1 : 0),
+                                          0, err);
     }
     if (rv == 0 && !log->read_only) {
         rv = prepare_for_writing(log, err);
@@ -398,11 +400,11 @@ int vxc_log_open_on_device(const char *path, const struct vxc_log_options *optio
     int rv;
 
     err = err == NULL ? &own : err;
-    rv = open_once(path, options, device, log, err);
+    rv = try_open_log(path, options, device, log, err);
     /* A running node may rewrite the base record or rename segments while they are listed. */
     for (int i = 1; i < READ_ONLY_ATTEMPTS && options->read_only && rv != 0 && rv != VXC_ENOTFOUND;
          i++) {
-        rv = open_once(path, options, device, log, err);
+        rv = try_open_log(path, options, device, log, err);
     }
     return rv;
 }
@@ -420,7 +422,7 @@ void vxc_log_close(struct vxc_log *log)
     }
     if (!log->read_only) {
         vxc_log_sync(log);
-        log_write_marker(log);
+        log_write_durability_marker(log);
         vxc_log_sync(log);
         log_await_io(log);
     }
@@ -454,16 +456,16 @@ int vxc_log_fd(const struct vxc_log *log)
     return log->device == NULL ? -1 : log->device->event_fd;
 }
 
-static const struct vxc_log_run *find_run(const struct vxc_log *log, uint64_t index)
+static const struct vxc_log_term_run *find_run(const struct vxc_log *log, uint64_t index)
 {
     return index < log->first_index || index > log->last_index
                ? NULL
-               : vxc_log_index_run(&log->index, index);
+               : vxc_log_index_find_term_run(&log->index, index);
 }
 
 uint64_t vxc_log_term(const struct vxc_log *log, uint64_t index)
 {
-    const struct vxc_log_run *run = find_run(log, index);
+    const struct vxc_log_term_run *run = find_run(log, index);
 
     if (run != NULL) {
         return run->term;
@@ -476,7 +478,7 @@ uint64_t vxc_log_term(const struct vxc_log *log, uint64_t index)
 
 uint16_t vxc_log_type(const struct vxc_log *log, uint64_t index)
 {
-    const struct vxc_log_run *run = find_run(log, index);
+    const struct vxc_log_term_run *run = find_run(log, index);
 
     return run == NULL ? 0 : run->type;
 }
@@ -495,7 +497,7 @@ int vxc_log_get(struct vxc_log *log, uint64_t index, struct vxc_log_entry *entry
     }
     unit = log_unit_find(log, index);
     if (unit == NULL) {
-        return explain_read_failure(log, log_read_entry(log, index, entry, err), err);
+        return classify_read_failure(log, log_read_entry(log, index, entry, err), err);
     }
     *entry = (struct vxc_log_entry){
         index, vxc_log_term(log, index), vxc_log_type(log, index),
@@ -503,11 +505,11 @@ int vxc_log_get(struct vxc_log *log, uint64_t index, struct vxc_log_entry *entry
     return 0;
 }
 
-void vxc_log_release(struct vxc_log *log, uint64_t index)
+void vxc_log_release_payloads(struct vxc_log *log, uint64_t index)
 {
     if (index > log->released_index) {
         log->released_index = index < log->last_index ? index : log->last_index;
-        log_unit_collect(log);
+        log_unit_free_released(log);
     }
 }
 
@@ -516,7 +518,7 @@ bool vxc_log_base_was_repaired(const struct vxc_log *log)
     return log->base_pair.repaired;
 }
 
-const char *vxc_log_trailing_corruption(const struct vxc_log *log)
+const char *vxc_log_corruption_below_base(const struct vxc_log *log)
 {
     return log->trailing_corruption.code != 0 ? log->trailing_corruption.text : NULL;
 }
@@ -545,7 +547,7 @@ void vxc_log_stats(const struct vxc_log *log, struct vxc_log_stats *stats)
             log->growth_retry_us == 0 ? log->prepare.size : log->prepare.size_before;
     }
     stats->io = log->device == NULL ? "none" : log->device->name;
-    stats->no_space = log_segment_no_space(log);
+    stats->no_space = log_segment_is_out_of_space(log);
     stats->shortage = stats->no_space ? log->shortage : 0;
 }
 
@@ -557,7 +559,7 @@ static uint64_t absolute_offset(const struct vxc_log *log, const struct vxc_log_
 uint64_t vxc_log_bytes_after(const struct vxc_log *log, uint64_t index)
 {
     const struct vxc_log_index *ix = &log->index;
-    const struct vxc_log_location *from = vxc_log_index_find(ix, index);
+    const struct vxc_log_location *from = vxc_log_index_find_location(ix, index);
 
     if (ix->location_count == 0) {
         return 0;
@@ -628,7 +630,7 @@ int vxc_log_reset(struct vxc_log *log, const struct vxc_log_base *base, struct v
     log->last_term = base->term;
     log->last_chain = 0;
     log->durable_sequence = log->next_sequence - 1;
-    log->marked_sequence = log->content_sequence = 0;
+    log->recorded_durable_sequence = log->content_sequence = 0;
     log_segment_maintain(log);
     return 0;
 }

@@ -5,8 +5,8 @@
  *             VXC_LOG_INFLIGHT_MAX are in flight
  *   poll()    collects completed writes and advances durable_index over the contiguous prefix
  *
- * Payloads stay in memory until vxc_log_release(). Older ones are read from their segment and
- * checked by CRC.
+ * Payloads stay in memory until vxc_log_release_payloads(). Older ones are read from their segment
+ * and checked by CRC.
  *
  * docs/reference/format.md specifies the formats, and storage/README.md the recovery rules.
  * Segments are preallocated and recycled. Every record has a CRC, an index, a term and the previous
@@ -15,8 +15,9 @@
  * data that is recorded as durable (VXC_ECORRUPT, with file and offset), and never truncates it.
  * Corruption beyond that is a torn tail, which is durably erased before open returns.
  *
- * A log can start with small segments. They grow when one fills quickly and on vxc_log_grow(), and
- * never shrink. Without space for a larger one, the log continues with its existing files.
+ * A log can start with small segments. They grow when one fills quickly and on
+ * vxc_log_grow_segments(), and never shrink. Without space for a larger one, the log continues with
+ * its existing files.
  *
  * Without space for the next segment, append and flush return VXC_ENOSPC and can be retried. One
  * spare segment is kept, so that the node can still vote and delete. Any other failure to write or
@@ -125,11 +126,11 @@ void vxc_log_sync(struct vxc_log *log);
 /* Call when the loop is idle. Writes a marker unit VXC_LOG_MARKER_IDLE_MS after the last unit,
  * unless that unit's durability is already recorded. Returns the ms until the next call is due, or
  * UINT64_MAX. */
-uint64_t vxc_log_idle(struct vxc_log *log, uint64_t now_ms);
+uint64_t vxc_log_on_idle(struct vxc_log *log, uint64_t now_ms);
 
 /* Declares that losing this entry undetected would be harmless. If it is the only entry whose
  * durability is not yet recorded on disk, vxc_log_on_idle() writes no marker unit for it. */
-void vxc_log_omit_marker(struct vxc_log *log, uint64_t index);
+void vxc_log_skip_durability_marker(struct vxc_log *log, uint64_t index);
 
 /* Gets an entry from memory, or once released, from disk with a CRC check. VXC_ENOTFOUND outside
  * first..last, VXC_ECORRUPT with file and offset. A read-only log returns VXC_EBUSY, also from
@@ -140,10 +141,10 @@ int vxc_log_get(struct vxc_log *log, uint64_t index, struct vxc_log_entry *entry
 /* Whether vxc_log_get() can return this entry without waiting for the disk. If not, it is read in
  * the background with the entries after it, and vxc_log_fd() becomes readable when that is done.
  * Also true if the background read is impossible or has failed. */
-bool vxc_log_background_read(struct vxc_log *log, uint64_t index);
+bool vxc_log_is_readable_or_prefetch(struct vxc_log *log, uint64_t index);
 
 /* Payloads up to `index` need not stay in memory once they are durable. */
-void vxc_log_release(struct vxc_log *log, uint64_t index);
+void vxc_log_release_payloads(struct vxc_log *log, uint64_t index);
 /* Memory used by the units that are not yet released. */
 uint64_t vxc_log_memory_bytes(const struct vxc_log *log);
 
@@ -164,14 +165,14 @@ int vxc_log_finish_compaction(struct vxc_log *log, bool wait, struct vxc_error *
 
 /* Bytes of segments below `base_index` that a compaction must retain (its trailing_bytes) to keep
  * the entries from `from_index` on. */
-uint64_t vxc_log_trailing_bytes(const struct vxc_log *log, uint64_t from_index,
-                                uint64_t base_index);
+uint64_t vxc_log_bytes_to_retain_from(const struct vxc_log *log, uint64_t from_index,
+                                      uint64_t base_index);
 /* Whether the droppable segments below the current base exceed `trailing_bytes`. */
-bool vxc_log_exceeds_trailing(const struct vxc_log *log, uint64_t trailing_bytes);
+bool vxc_log_exceeds_retained_bytes(const struct vxc_log *log, uint64_t trailing_bytes);
 
 /* Dropped segments wait to be recycled. This removes those that exceed bytes_max or have waited for
  * VXC_LOG_RECYCLE_MS. Returns the ms until the next one expires, or UINT64_MAX. */
-uint64_t vxc_log_expire_dropped(struct vxc_log *log, uint64_t bytes_max, uint64_t now_ms);
+uint64_t vxc_log_expire_dropped_segments(struct vxc_log *log, uint64_t bytes_max, uint64_t now_ms);
 
 /* Durably empties the log, so that it starts after `base` (an installed snapshot). After VXC_ENOSPC
  * or VXC_ENOMEM, close the log; its files still hold what was durable before. */
@@ -179,13 +180,13 @@ int vxc_log_reset(struct vxc_log *log, const struct vxc_log_base *base, struct v
 
 /* Whether an entry of this size would have to wait for a segment that is being prepared. If so,
  * append it later: the preparation may find no space, which would leave the entry stuck. */
-bool vxc_log_awaits_segment(struct vxc_log *log, size_t size);
+bool vxc_log_must_wait_for_segment(struct vxc_log *log, size_t size);
 
 /* Starts replacing small segments with two of `size` bytes, or of the full size if that is less.
  * Never blocks. */
-void vxc_log_grow(struct vxc_log *log, uint64_t size);
+void vxc_log_grow_segments(struct vxc_log *log, uint64_t size);
 /* Whether new segments still have the initial size. */
-bool vxc_log_is_small(const struct vxc_log *log);
+bool vxc_log_has_initial_segment_size(const struct vxc_log *log);
 
 struct vxc_log_space {
     uint64_t available; /* bytes for new entries; UINT64_MAX unless the log has run out of space */
@@ -223,14 +224,14 @@ void vxc_log_stats(const struct vxc_log *log, struct vxc_log_stats *stats);
 /* Whether open found one copy of the base record corrupt and rewrote it. */
 bool vxc_log_base_was_repaired(const struct vxc_log *log);
 /* Describes the corruption for which open omitted the segments below the base, or NULL. */
-const char *vxc_log_trailing_corruption(const struct vxc_log *log);
+const char *vxc_log_corruption_below_base(const struct vxc_log *log);
 
 /* Approximate size on disk of the entries after `index`. */
 uint64_t vxc_log_bytes_after(const struct vxc_log *log, uint64_t index);
 /* Like vxc_log_bytes_after(), but excludes padding and the segment that holds `index`. */
 uint64_t vxc_log_entry_bytes_after(const struct vxc_log *log, uint64_t index);
 
-/* Aborts unless a writable log is consistent. `step` is for vxc_scan_is_due(). */
+/* Aborts unless a writable log is consistent. `step` is for vxc_invariant_scan_is_due(). */
 void vxc_log_invariant(const struct vxc_log *log, uint64_t step);
 
 #endif

@@ -20,7 +20,7 @@ enum {
     WINDOW_IDLE_MS = 1000,    /* idle time after which all memory is released */
 };
 
-struct window {
+struct read_ahead_window {
     struct vxc_log_job job;
     uint64_t first_index, end_index; /* holds entries [first, end); both 0 = empty */
     uint64_t last_used;              /* the value of `calls` at its last use */
@@ -35,19 +35,19 @@ struct window {
 
 struct log_background_read {
     struct vxc_segment_worker *worker;
-    struct window windows[WINDOWS];
+    struct read_ahead_window windows[WINDOWS];
     uint64_t calls;
     uint64_t idle_calls, idle_since_ms;
 };
 
 static void read_window(struct vxc_log_job *job)
 {
-    struct window *w = job->data;
+    struct read_ahead_window *w = job->data;
     int fd = -1;
 
     vxc_disk_buffer_free(w->bytes);
     w->bytes = vxc_disk_buffer_alloc((size_t)w->size);
-    if (w->bytes != NULL && (vxc_disk_open_block(w->dir_fd, w->name, O_RDONLY, &fd) != 0 ||
+    if (w->bytes != NULL && (vxc_disk_open_direct(w->dir_fd, w->name, O_RDONLY, &fd) != 0 ||
                              vxc_disk_read(fd, w->offset, w->bytes, (size_t)w->size) != 0)) {
         vxc_disk_buffer_free(w->bytes); /* vxc_log_get() repeats the read and reports the error */
         w->bytes = NULL;
@@ -59,13 +59,13 @@ static void read_window(struct vxc_log_job *job)
 
 static void on_window_read(struct vxc_log_job *job)
 {
-    struct window *w = job->data;
+    struct read_ahead_window *w = job->data;
 
     w->is_reading = false;
 }
 
 /* The offset in the segment below which all units are durable. */
-static uint64_t durable_end(const struct vxc_log *log, const struct log_segment *segment)
+static uint64_t durable_end_offset(const struct vxc_log *log, const struct log_segment *segment)
 {
     for (uint64_t i = log->units_durable; i < log->units_issued; i++) {
         if (log_unit_at(log, i)->segment == segment) {
@@ -77,13 +77,14 @@ static uint64_t durable_end(const struct vxc_log *log, const struct log_segment 
 
 /* Sets the range to read: from the indexed unit at or before `index` to one about WINDOW_SIZE
  * later, or to the end of the segment. */
-static void plan_window(const struct vxc_log *log, uint64_t index, struct window *w)
+static void choose_window_range(const struct vxc_log *log, uint64_t index,
+                                struct read_ahead_window *w)
 {
-    const struct vxc_log_location *from = vxc_log_index_find(&log->index, index);
+    const struct vxc_log_location *from = vxc_log_index_find_location(&log->index, index);
     const struct vxc_log_location *end = log->index.locations + log->index.location_count;
     const struct log_segment *segment = log->segments[from->segment - log->segments[0]->number];
     const struct vxc_log_location *to = from + 1;
-    uint64_t end_offset = durable_end(log, segment);
+    uint64_t end_offset = durable_end_offset(log, segment);
 
     while (to < end && to->segment == from->segment && to->offset - from->offset < WINDOW_SIZE) {
         to++;
@@ -101,11 +102,11 @@ static void plan_window(const struct vxc_log *log, uint64_t index, struct window
 }
 
 /* The window that a sequential reader has just finished, or else the least recently used one. */
-static struct window *reusable_window(struct log_background_read *p, uint64_t index)
+static struct read_ahead_window *reusable_window(struct log_background_read *p, uint64_t index)
 {
-    struct window *oldest = NULL;
+    struct read_ahead_window *oldest = NULL;
 
-    for (struct window *w = p->windows; w < p->windows + WINDOWS; w++) {
+    for (struct read_ahead_window *w = p->windows; w < p->windows + WINDOWS; w++) {
         if (w->is_reading) {
             continue;
         }
@@ -129,10 +130,10 @@ static bool start_background_read(struct vxc_log *log)
     return log->background_read != NULL;
 }
 
-bool vxc_log_background_read(struct vxc_log *log, uint64_t index)
+bool vxc_log_is_readable_or_prefetch(struct vxc_log *log, uint64_t index)
 {
     struct log_background_read *p;
-    struct window *w;
+    struct read_ahead_window *w;
 
     if (log->read_only || index < log->first_index || index > log->durable_index ||
         log_unit_find(log, index) != NULL ||
@@ -155,7 +156,7 @@ bool vxc_log_background_read(struct vxc_log *log, uint64_t index)
     if (w == NULL) {
         return false;
     }
-    plan_window(log, index, w);
+    choose_window_range(log, index, w);
     w->job = (struct vxc_log_job){.run = read_window, .done = on_window_read, .data = w};
     w->last_used = p->calls;
     w->is_reading = true;
@@ -170,7 +171,7 @@ const uint8_t *log_background_read_find(const struct vxc_log *log, uint64_t segm
                                         uint64_t offset, size_t size)
 {
     for (size_t i = 0; log->background_read != NULL && i < WINDOWS; i++) {
-        const struct window *w = &log->background_read->windows[i];
+        const struct read_ahead_window *w = &log->background_read->windows[i];
 
         if (!w->is_reading && w->end_index != 0 && w->bytes != NULL && w->segment == segment &&
             w->offset <= offset && offset + size <= w->offset + w->size) {

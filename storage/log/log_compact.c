@@ -12,7 +12,8 @@
 
 /* Counts the leading segments that hold only entries up to `index`, minus those retained within
  * trailing_bytes. The current segment is never included. A segment ends where the next begins. */
-static size_t count_droppable(const struct vxc_log *log, uint64_t index, uint64_t trailing_bytes)
+static size_t count_droppable_segments(const struct vxc_log *log, uint64_t index,
+                                       uint64_t trailing_bytes)
 {
     size_t covered = 0;
     uint64_t kept = 0;
@@ -28,23 +29,24 @@ static size_t count_droppable(const struct vxc_log *log, uint64_t index, uint64_
     return covered;
 }
 
-uint64_t vxc_log_trailing_bytes(const struct vxc_log *log, uint64_t from_index, uint64_t base_index)
+uint64_t vxc_log_bytes_to_retain_from(const struct vxc_log *log, uint64_t from_index,
+                                      uint64_t base_index)
 {
     uint64_t bytes = 0;
 
-    for (size_t i = count_droppable(log, base_index, 0);
+    for (size_t i = count_droppable_segments(log, base_index, 0);
          i > 0 && log->segments[i]->first_index > from_index; i--) {
         bytes += log->segments[i - 1]->size;
     }
     return bytes;
 }
 
-bool vxc_log_exceeds_trailing(const struct vxc_log *log, uint64_t trailing_bytes)
+bool vxc_log_exceeds_retained_bytes(const struct vxc_log *log, uint64_t trailing_bytes)
 {
-    return count_droppable(log, log->base.index, trailing_bytes) > 0;
+    return count_droppable_segments(log, log->base.index, trailing_bytes) > 0;
 }
 
-static void store_record(struct vxc_log_job *job)
+static void store_base_record(struct vxc_log_job *job)
 {
     struct vxc_log *log = job->data;
     const struct compaction_job *c = &log->compaction;
@@ -59,7 +61,7 @@ static void store_record(struct vxc_log_job *job)
     (void)pthread_mutex_unlock(&log->base_mutex);
 }
 
-static void on_record_stored(struct vxc_log_job *job)
+static void on_base_record_stored(struct vxc_log_job *job)
 {
     struct vxc_log *log = job->data;
 
@@ -87,10 +89,10 @@ int vxc_log_begin_compaction(struct vxc_log *log, const struct vxc_log_base *bas
                              log->durable_index, term);
     }
     *c = (struct compaction_job){
-        .job = {.run = store_record, .done = on_record_stored},
+        .job = {.run = store_base_record, .done = on_base_record_stored},
         .base = *base,
         .configuration = log_copy_configuration(base),
-        .drop_count = count_droppable(log, base->index, trailing_bytes),
+        .drop_count = count_droppable_segments(log, base->index, trailing_bytes),
         .durable_sequence = log->durable_sequence,
     };
     if (c->configuration == NULL) {
@@ -134,7 +136,7 @@ int vxc_log_finish_compaction(struct vxc_log *log, bool wait, struct vxc_error *
         log_read_reset(log);
         log_segment_drop(log, c->drop_count);
         log->first_index = log->segments[0]->first_index;
-        vxc_log_index_drop(&log->index, log->first_index, log->segments[0]->number);
+        vxc_log_index_drop_prefix(&log->index, log->first_index, log->segments[0]->number);
         log_segment_maintain(log);
     }
     return 0;

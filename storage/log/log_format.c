@@ -24,23 +24,23 @@ static_assert(VXC_LOG_UNIT_SIZE_MAX + VXC_LOG_BLOCK_SIZE <= VXC_LOG_SEGMENT_SIZE
               "the largest unit fits a segment");
 
 /* Writes integers sequentially into a buffer that is known to be large enough. */
-struct cursor {
+struct write_cursor {
     uint8_t *at;
 };
 
-static void put_u64(struct cursor *c, uint64_t v)
+static void put_u64(struct write_cursor *c, uint64_t v)
 {
     vxc_store_u64(c->at, v);
     c->at += 8;
 }
 
-static void put_u32(struct cursor *c, uint32_t v)
+static void put_u32(struct write_cursor *c, uint32_t v)
 {
     vxc_store_u32(c->at, v);
     c->at += 4;
 }
 
-static void put_identity(struct cursor *c, const struct vxc_log_identity *identity)
+static void put_identity(struct write_cursor *c, const struct vxc_log_identity *identity)
 {
     put_u64(c, identity->log_id);
     put_u64(c, identity->node_id);
@@ -101,7 +101,7 @@ static int header_check(struct vxc_slice bytes, size_t size, const uint8_t magic
 
 void vxc_log_base_encode(const struct vxc_log_base_record *record, uint8_t out[VXC_LOG_BASE_SIZE])
 {
-    struct cursor c = {out + AT_BODY};
+    struct write_cursor c = {out + AT_BODY};
 
     vxc_check(record->configuration.size <= VXC_LOG_CONFIGURATION_MAX);
     header_init(out, VXC_LOG_BASE_SIZE, BASE_MAGIC);
@@ -159,7 +159,7 @@ int vxc_log_base_decode(struct vxc_slice bytes, struct vxc_log_base_record *reco
 void vxc_log_segment_encode(const struct vxc_log_segment_header *header,
                             uint8_t out[VXC_LOG_BLOCK_SIZE])
 {
-    struct cursor c = {out + AT_BODY};
+    struct write_cursor c = {out + AT_BODY};
 
     header_init(out, VXC_LOG_BLOCK_SIZE, SEGMENT_MAGIC);
     put_identity(&c, &header->identity);
@@ -237,7 +237,7 @@ enum { UNIT_AT_MAGIC = 0, UNIT_AT_CRC = 4, UNIT_AT_BODY = 8 };
 void vxc_log_unit_encode(const struct vxc_log_unit_header *header,
                          uint8_t out[VXC_LOG_UNIT_HEADER_SIZE])
 {
-    struct cursor c = {out + UNIT_AT_BODY};
+    struct write_cursor c = {out + UNIT_AT_BODY};
 
     memset(out, 0, VXC_LOG_UNIT_HEADER_SIZE);
     vxc_store_u32(out + UNIT_AT_MAGIC, UNIT_MAGIC);
@@ -279,7 +279,7 @@ static bool unit_header_is_valid(const struct vxc_log_unit_header *h)
     }
 }
 
-__attribute__((format(printf, 3, 4))) static int corrupt_at(struct vxc_log_fault *fault,
+__attribute__((format(printf, 3, 4))) static int corrupt_at(struct vxc_log_unit_corruption *fault,
                                                             size_t offset, const char *format, ...)
 {
     va_list args;
@@ -294,7 +294,7 @@ __attribute__((format(printf, 3, 4))) static int corrupt_at(struct vxc_log_fault
 }
 
 int vxc_log_unit_decode(struct vxc_slice bytes, struct vxc_log_unit_header *header,
-                        struct vxc_log_fault *fault)
+                        struct vxc_log_unit_corruption *fault)
 {
     struct vxc_log_unit_header got;
     struct vxc_reader r;
@@ -336,7 +336,7 @@ int vxc_log_unit_decode(struct vxc_slice bytes, struct vxc_log_unit_header *head
 
 int vxc_log_unit_check(struct vxc_slice unit, const struct vxc_log_unit_header *header,
                        uint64_t *last_term, uint32_t *last_chain, vxc_log_record_cb visit,
-                       void *data, struct vxc_log_fault *fault)
+                       void *data, struct vxc_log_unit_corruption *fault)
 {
     uint64_t term = header->prev_term;
     uint32_t chain = header->prev_chain;

@@ -97,7 +97,7 @@ struct vxc_log_record {
 
 /* Where and why a unit is corrupt. The offset is a field because only the caller knows where the
  * unit is in its file. */
-struct vxc_log_fault {
+struct vxc_log_unit_corruption {
     size_t offset; /* from the start of the unit */
     char text[160];
 };
@@ -114,7 +114,7 @@ int vxc_log_segment_decode(struct vxc_slice bytes, struct vxc_log_segment_header
 void vxc_log_unit_encode(const struct vxc_log_unit_header *header,
                          uint8_t out[VXC_LOG_UNIT_HEADER_SIZE]);
 int vxc_log_unit_decode(struct vxc_slice bytes, struct vxc_log_unit_header *header,
-                        struct vxc_log_fault *fault);
+                        struct vxc_log_unit_corruption *fault);
 
 /* Encoded size of a record with this payload, including padding. */
 uint32_t vxc_log_record_size(size_t payload_size);
@@ -139,7 +139,7 @@ int vxc_log_record_decode(struct vxc_slice bytes, struct vxc_log_record *record,
 typedef void (*vxc_log_record_cb)(void *data, const struct vxc_log_record *record, uint32_t offset);
 int vxc_log_unit_check(struct vxc_slice unit, const struct vxc_log_unit_header *header,
                        uint64_t *last_term, uint32_t *last_chain, vxc_log_record_cb visit,
-                       void *data, struct vxc_log_fault *fault);
+                       void *data, struct vxc_log_unit_corruption *fault);
 
 void vxc_log_segment_name(uint64_t number, uint64_t first_index,
                           char out[VXC_LOG_SEGMENT_NAME_SIZE]);

@@ -35,7 +35,7 @@ void vxc_log_index_deinit(struct vxc_log_index *ix)
 
 int vxc_log_index_add(struct vxc_log_index *ix, uint64_t index, uint64_t term, uint16_t type)
 {
-    const struct vxc_log_run *last = ix->run_count == 0 ? NULL : &ix->runs[ix->run_count - 1];
+    const struct vxc_log_term_run *last = ix->run_count == 0 ? NULL : &ix->runs[ix->run_count - 1];
     void *items = ix->runs;
     int rv;
 
@@ -45,7 +45,7 @@ int vxc_log_index_add(struct vxc_log_index *ix, uint64_t index, uint64_t term, u
     rv = reserve(&items, ix->run_count + 1, &ix->run_capacity, sizeof *ix->runs);
     ix->runs = items;
     if (rv == 0) {
-        ix->runs[ix->run_count++] = (struct vxc_log_run){index, term, type};
+        ix->runs[ix->run_count++] = (struct vxc_log_term_run){index, term, type};
     }
     return rv;
 }
@@ -86,7 +86,7 @@ void vxc_log_index_truncate(struct vxc_log_index *ix, uint64_t index)
     ix->needs_location = true;
 }
 
-void vxc_log_index_drop(struct vxc_log_index *ix, uint64_t index, uint64_t segment)
+void vxc_log_index_drop_prefix(struct vxc_log_index *ix, uint64_t index, uint64_t segment)
 {
     size_t n = 0;
 
@@ -107,7 +107,8 @@ void vxc_log_index_drop(struct vxc_log_index *ix, uint64_t index, uint64_t segme
     }
 }
 
-const struct vxc_log_run *vxc_log_index_run(const struct vxc_log_index *ix, uint64_t index)
+const struct vxc_log_term_run *vxc_log_index_find_term_run(const struct vxc_log_index *ix,
+                                                           uint64_t index)
 {
     size_t low = 0;
     size_t high = ix->run_count;
@@ -139,7 +140,8 @@ static size_t count_locations_up_to(const struct vxc_log_index *ix, uint64_t ind
     return low;
 }
 
-const struct vxc_log_location *vxc_log_index_find(const struct vxc_log_index *ix, uint64_t index)
+const struct vxc_log_location *vxc_log_index_find_location(const struct vxc_log_index *ix,
+                                                           uint64_t index)
 {
     const size_t count = count_locations_up_to(ix, index);
 

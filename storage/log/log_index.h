@@ -15,7 +15,7 @@
 
 #define VXC_LOG_INDEX_STRIDE (64u * 1024u) /* bytes of log between two locations */
 
-struct vxc_log_run {
+struct vxc_log_term_run {
     uint64_t first_index; /* the run extends to the next run, or to the last index */
     uint64_t term;
     uint16_t type;
@@ -28,7 +28,7 @@ struct vxc_log_location {
 };
 
 struct vxc_log_index {
-    struct vxc_log_run *runs;
+    struct vxc_log_term_run *runs;
     size_t run_count, run_capacity;
     struct vxc_log_location *locations;
     size_t location_count, location_capacity;
@@ -53,12 +53,14 @@ void vxc_log_index_add_location(struct vxc_log_index *ix, uint64_t index, uint64
 void vxc_log_index_truncate(struct vxc_log_index *ix, uint64_t index);
 
 /* Removes the entries below `index`, and the locations in segments below `segment`. */
-void vxc_log_index_drop(struct vxc_log_index *ix, uint64_t index, uint64_t segment);
+void vxc_log_index_drop_prefix(struct vxc_log_index *ix, uint64_t index, uint64_t segment);
 
 /* The run that contains `index`, or NULL if it precedes the first run. */
-const struct vxc_log_run *vxc_log_index_run(const struct vxc_log_index *ix, uint64_t index);
+const struct vxc_log_term_run *vxc_log_index_find_term_run(const struct vxc_log_index *ix,
+                                                           uint64_t index);
 
 /* The last location at or before `index`, or NULL. */
-const struct vxc_log_location *vxc_log_index_find(const struct vxc_log_index *ix, uint64_t index);
+const struct vxc_log_location *vxc_log_index_find_location(const struct vxc_log_index *ix,
+                                                           uint64_t index);
 
 #endif

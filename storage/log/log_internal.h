@@ -62,8 +62,9 @@ struct log_segment {
     char name[VXC_LOG_SEGMENT_NAME_SIZE];
     struct vxc_log *log;
     struct vxc_log_segment_header header; /* to be written by the activation job */
-    struct vxc_log_job job;    /* runs the activation, and later the removal of the file */
-    uint64_t dropped_ms;       /* when vxc_log_expire_dropped() first saw it; UINT64_MAX before */
+    struct vxc_log_job job; /* runs the activation, and later the removal of the file */
+    uint64_t
+        dropped_ms; /* when vxc_log_expire_dropped_segments() first saw it; UINT64_MAX before */
     struct log_segment *older; /* next in the list of dropped segments */
 };
 
@@ -89,15 +90,15 @@ struct log_unit {
 };
 
 /* The spare segment is prepared by a job and later becomes the current segment. */
-enum spare_state { SPARE_NONE, SPARE_PREPARING, SPARE_READY };
-struct log_spare {
-    enum spare_state state;
+enum spare_segment_state { SPARE_NONE, SPARE_PREPARING, SPARE_READY };
+struct log_spare_segment {
+    enum spare_segment_state state;
     int fd;
     uint64_t size;
     bool recycled; /* the file is a dropped segment */
 };
 
-struct prepare_job {
+struct spare_prepare_job {
     struct vxc_log_job job;
     int dir_fd;
     int open_flags;
@@ -107,7 +108,7 @@ struct prepare_job {
     uint64_t size_before;        /* of the previous spare; 0 = none */
     uint64_t log_id, first_segment;
     struct log_segment *source; /* owned; the dropped segment to recycle, or NULL */
-    struct log_spare result;
+    struct log_spare_segment result;
     int errnum; /* errno of a failure */
 };
 
@@ -147,7 +148,7 @@ struct vxc_log {
     /* the base; `base_mutex` protects record and base_pair, which the segment worker also
      * updates */
     pthread_mutex_t base_mutex;
-    struct vxc_pair base_pair;
+    struct vxc_file_pair base_pair;
     struct vxc_log_base_record record;
     struct vxc_log_base base;
     uint8_t *configuration; /* owned; base and record point to it */
@@ -166,9 +167,9 @@ struct vxc_log {
     uint64_t next_segment; /* number of the next segment */
     uint64_t next_sequence;
     uint64_t durable_sequence;
-    uint64_t marked_sequence;  /* the durable sequence recorded in the last issued unit */
-    uint64_t content_sequence; /* sequence of the last unit with entries or a truncation */
-    uint64_t content_index;    /* first entry of the unit at content_sequence; 0 = unknown */
+    uint64_t recorded_durable_sequence; /* the durable sequence recorded in the last issued unit */
+    uint64_t content_sequence;          /* sequence of the last unit with entries or a truncation */
+    uint64_t content_index; /* first entry of the unit at content_sequence; 0 = unknown */
     /* sequence of a unit whose durability need not be recorded while the log is open */
     uint64_t omitted_sequence;
     /* ring of units; positions only increase, and are masked on access */
@@ -185,13 +186,13 @@ struct vxc_log {
     /* a smaller current segment is rotated out once the spare is this large */
     uint64_t required_size;
     /* minimum size of the two segment files that are recycled in turn on a full disk */
-    uint64_t pair_size;
+    uint64_t recycled_size_min;
     uint64_t fill_started_us; /* when writing to the current segment began; 0 = unknown */
     /* when to retry enlarging the spare after lack of space; 0 = not needed */
     uint64_t growth_retry_us;
     /* segment maintenance */
-    struct log_spare spare;
-    struct prepare_job prepare;
+    struct log_spare_segment spare;
+    struct spare_prepare_job prepare;
     struct log_segment *dropped; /* waiting to be recycled; the newest first */
     size_t jobs;                 /* submitted and not yet collected */
     bool spare_failed;           /* the last spare preparation ran out of space or memory */
@@ -204,7 +205,7 @@ struct vxc_log {
     struct log_reader reader;
     struct log_background_read *background_read; /* NULL while unused */
     /* idle detection */
-    uint64_t idle_sequence; /* next_sequence at the last vxc_log_idle() */
+    uint64_t idle_sequence; /* next_sequence at the last vxc_log_on_idle() */
     uint64_t idle_since_ms;
     /* flush latency */
     uint64_t progress_us;   /* when a unit last became durable, or waiting began */
@@ -217,15 +218,16 @@ struct vxc_log {
 int log_unit_begin(struct vxc_log *log, uint16_t kind, size_t size, struct log_unit **unit);
 /* Sets *fits if one more record of `size` bytes fits, and reserves its offset slot. VXC_ENOMEM. */
 int log_unit_reserve(const struct vxc_log *log, struct log_unit *unit, uint32_t size, bool *fits);
-void log_unit_put(struct log_unit *unit, const struct vxc_log_record *record, uint32_t *crc);
+void log_unit_append_record(struct log_unit *unit, const struct vxc_log_record *record,
+                            uint32_t *crc);
 /* The CRC of the unit's last record; 0 if it has none. */
-uint32_t log_unit_last_chain(const struct log_unit *unit);
+uint32_t log_unit_last_record_crc(const struct log_unit *unit);
 /* Removes the records from `index` on, in memory only. */
 void log_unit_truncate(struct log_unit *unit, uint64_t index);
 /* The unit in memory that holds entry `index`, or NULL. */
 struct log_unit *log_unit_find(const struct vxc_log *log, uint64_t index);
 /* Frees the leading units that are durable and released. */
-void log_unit_collect(struct vxc_log *log);
+void log_unit_free_released(struct vxc_log *log);
 /* Removes the last unit of the ring. */
 void log_unit_pop(struct vxc_log *log);
 void log_unit_deinit(struct vxc_log *log); /* frees all units and the pool */
@@ -251,11 +253,11 @@ void log_segment_maintain(struct vxc_log *log);
 void log_segment_truncate(struct vxc_log *log, uint64_t index, uint32_t prev_chain);
 /* Removes the first `count` segments from the log. */
 void log_segment_drop(struct vxc_log *log, size_t count);
-bool log_segment_no_space(const struct vxc_log *log);
+bool log_segment_is_out_of_space(const struct vxc_log *log);
 /* Whether no new segment is available, and the unissued units plus `more` bytes would not fit. */
 bool log_segment_is_full(const struct vxc_log *log, uint64_t more);
 void log_segment_deinit(struct vxc_log *log);
-static inline struct log_segment *log_segment_of(struct vxc_log_job *job)
+static inline struct log_segment *log_segment_of_job(struct vxc_log_job *job)
 {
     return (struct log_segment *)((char *)job - offsetof(struct log_segment, job));
 }
@@ -268,11 +270,11 @@ bool log_job_finish(struct vxc_log *log, int rv, int errnum, bool *failed, const
 /* VXC_ENOSPC if a new log could not even grow to one segment of the full size. */
 int log_growth_check_space(const struct vxc_log *log, struct vxc_error *err);
 /* Initializes the sizes from the recovered segments. */
-void log_growth_resume(struct vxc_log *log);
+void log_growth_init_from_segments(struct vxc_log *log);
 /* Called when a spare of `size` bytes replaces the current segment. */
 void log_growth_on_rotation(struct vxc_log *log, uint64_t size);
 /* Called when the spare has become ready. */
-void log_growth_on_spare(struct vxc_log *log);
+void log_growth_on_spare_ready(struct vxc_log *log);
 bool log_growth_may_retry(const struct vxc_log *log);
 
 /* ---- log_spare.c ---- */
@@ -282,12 +284,12 @@ void log_spare_maintain(struct vxc_log *log);
 /* Prepares the spare on the calling thread. */
 int log_spare_prepare_now(struct vxc_log *log, struct vxc_error *err);
 /* Takes ownership of a dropped segment, and recycles or removes it. */
-void log_spare_offer(struct vxc_log *log, struct log_segment *segment);
+void log_spare_recycle_or_remove(struct vxc_log *log, struct log_segment *segment);
 void log_spare_close(struct vxc_log *log);
 /* Disposes of a segment's file while the log opens or closes. The file replaces a missing or
  * smaller spare, because a full disk may not return freed space; otherwise it is unlinked. Returns
  * 0, or -1 with errno. */
-int log_spare_salvage(const struct vxc_log *log, const char *name);
+int log_spare_adopt_or_unlink_file(const struct vxc_log *log, const char *name);
 void log_spare_deinit(struct vxc_log *log); /* also removes the dropped segments */
 
 /* ---- log_write.c ---- */
@@ -297,20 +299,21 @@ uint64_t log_recent_flush_us(const struct vxc_log *log, uint64_t now_us);
 void log_await_io(struct vxc_log *log);
 /* Writes a marker, a unit without entries that records that the latest entries are durable, unless
  * that is already recorded. */
-void log_write_marker(struct vxc_log *log);
+void log_write_durability_marker(struct vxc_log *log);
 void log_unit_discard_unissued(struct vxc_log *log);
 /* Submits the flushed units to the device, as far as the in-flight limit and space allow, and
  * retries writes that found no space. */
-void log_issue(struct vxc_log *log);
+void log_submit_waiting_units(struct vxc_log *log);
 
 /* ---- log_read.c ---- */
 int log_read_entry(struct vxc_log *log, uint64_t index, struct vxc_log_entry *entry,
                    struct vxc_error *err);
 /* The CRC of the record of entry `index`, from first_index - 1 to last_index. */
-int log_read_chain(struct vxc_log *log, uint64_t index, uint32_t *chain, struct vxc_error *err);
+int log_read_record_crc(struct vxc_log *log, uint64_t index, uint32_t *chain,
+                        struct vxc_error *err);
 void log_read_reset(struct vxc_log *log); /* invalidates all read windows */
 /* Invalidates the read window from `offset` on, because a unit was written there. */
-void log_read_on_write(struct vxc_log *log, uint64_t segment, uint64_t offset);
+void log_read_invalidate_from(struct vxc_log *log, uint64_t segment, uint64_t offset);
 void log_read_deinit(struct vxc_log *log);
 
 /* ---- log_background_read.c ---- */

@@ -5,7 +5,7 @@
 
 #include "base/check.h"
 
-static void check_indexes(const struct vxc_log *log)
+static void check_entry_index_order(const struct vxc_log *log)
 {
     /* There is no gap between the state and the log. */
     vxc_check(log->first_index >= 1);
@@ -18,7 +18,7 @@ static void check_indexes(const struct vxc_log *log)
     vxc_check(log->base.term <= log->last_term);
 }
 
-static void check_pipeline(const struct vxc_log *log)
+static void check_write_pipeline(const struct vxc_log *log)
 {
     const uint64_t in_flight = log->units_issued - log->units_durable;
 
@@ -32,7 +32,7 @@ static void check_pipeline(const struct vxc_log *log)
      * corruption. */
     vxc_check(in_flight <= VXC_LOG_INFLIGHT_MAX);
     vxc_check(log->durable_sequence + in_flight + 1 == log->next_sequence);
-    vxc_check(log->marked_sequence <= log->durable_sequence);
+    vxc_check(log->recorded_durable_sequence <= log->durable_sequence);
     vxc_check(log->content_sequence < log->next_sequence);
 
     /* Every entry that is not yet durable is in a pending unit. */
@@ -123,7 +123,7 @@ static void check_segments(const struct vxc_log *log)
 }
 
 /* Both lists must be sorted, for binary search. */
-static void check_index(const struct vxc_log *log)
+static void check_lookup_index(const struct vxc_log *log)
 {
     const struct vxc_log_index *index = &log->index;
 
@@ -131,7 +131,7 @@ static void check_index(const struct vxc_log *log)
     vxc_check(vxc_log_term(log, log->base.index) == log->base.term);
     vxc_check(vxc_log_term(log, log->last_index) == log->last_term);
     for (size_t i = 0; i < index->run_count; i++) {
-        const struct vxc_log_run *run = &index->runs[i];
+        const struct vxc_log_term_run *run = &index->runs[i];
 
         vxc_check(run->first_index <= log->last_index);
         vxc_check(i == 0 || run[-1].first_index < run->first_index);
@@ -152,13 +152,13 @@ static void check_index(const struct vxc_log *log)
 void vxc_log_invariant(const struct vxc_log *log, uint64_t step)
 {
     vxc_check(!log->read_only);
-    check_indexes(log);
-    check_pipeline(log);
-    if (vxc_scan_is_due(step, log->units_end - log->units_begin + log->segment_count)) {
+    check_entry_index_order(log);
+    check_write_pipeline(log);
+    if (vxc_invariant_scan_is_due(step, log->units_end - log->units_begin + log->segment_count)) {
         check_units(log);
         check_segments(log);
     }
-    if (vxc_scan_is_due(step, log->index.run_count + log->index.location_count)) {
-        check_index(log);
+    if (vxc_invariant_scan_is_due(step, log->index.run_count + log->index.location_count)) {
+        check_lookup_index(log);
     }
 }

@@ -54,7 +54,7 @@ static void list_push(struct write_list *list, struct vxc_log_write *write)
 }
 
 /* Group commit: performs all writes, then flushes each file once. */
-static void write_all(struct vxc_log_write *first)
+static void write_and_flush_batch(struct vxc_log_write *first)
 {
     int flushed_fd = -1;
     int flush_result = 0;
@@ -90,7 +90,7 @@ static void *threaded_run(void *data)
         batch = t->waiting.first;
         list_init(&t->waiting);
         (void)pthread_mutex_unlock(&t->mutex);
-        write_all(batch);
+        write_and_flush_batch(batch);
         (void)pthread_mutex_lock(&t->mutex);
         while (batch != NULL) {
             struct vxc_log_write *next = batch->next;
@@ -192,7 +192,7 @@ int vxc_log_device_create(enum vxc_log_io kind, struct vxc_log_device **device,
     int rv = VXC_EUNSUPPORTED;
 
     if (kind != VXC_LOG_IO_THREAD) {
-        rv = vxc_log_ring_create(device);
+        rv = vxc_log_io_uring_create(device);
     }
     if (kind == VXC_LOG_IO_THREAD || (kind == VXC_LOG_IO_AUTO && rv != 0)) {
         rv = threaded_create(device);

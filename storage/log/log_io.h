@@ -45,7 +45,7 @@ int vxc_log_device_create(enum vxc_log_io kind, struct vxc_log_device **device,
 
 /* For device implementations: the constructor of the io_uring device (VXC_EUNSUPPORTED,
  * VXC_ENOMEM), and a default `wait` function. */
-int vxc_log_ring_create(struct vxc_log_device **device);
+int vxc_log_io_uring_create(struct vxc_log_device **device);
 void vxc_log_device_await_event(struct vxc_log_device *device);
 
 /* Like vxc_log_open(), but on the caller's device (taken on success; NULL = use options->io). A

@@ -19,10 +19,10 @@ enum {
 int vxc_log_open_for_device(int dir_fd, const char *name, int flags, int *fd)
 {
     const struct flock shared = {.l_type = F_RDLCK, .l_whence = SEEK_SET};
-    const int rv = vxc_disk_open_block(dir_fd, name, O_RDWR | flags, fd);
+    const int rv = vxc_disk_open_direct(dir_fd, name, O_RDWR | flags, fd);
 
     if (rv == 0) {
-        /* on failure, has_unlocked_write() is the fallback */
+        /* on failure, has_write_from_old_release() is the fallback */
         (void)fcntl(*fd, F_OFD_SETLK, &shared);
     }
     return rv;
@@ -54,7 +54,7 @@ static bool is_open_for_writing(int fd)
  * for writing. An idle child process that inherited the descriptor, or a network file system that
  * refuses all leases, looks the same, but then the base record, which io_uring never writes, also
  * appears open for writing. */
-static bool has_unlocked_write(int dir_fd, int segment)
+static bool has_write_from_old_release(int dir_fd, int segment)
 {
     const int base =
         is_open_for_writing(segment) ? openat(dir_fd, "base-a", O_RDONLY | O_CLOEXEC) : -1;
@@ -66,7 +66,8 @@ static bool has_unlocked_write(int dir_fd, int segment)
     return pending;
 }
 
-static int await_file(int dir_fd, const char *name, void *data, vxc_log_pending_cb *on_wait)
+static int await_writes_to_file(int dir_fd, const char *name, void *data,
+                                vxc_log_pending_cb *on_wait)
 {
     const int fd = openat(dir_fd, name, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     int rv = 0;
@@ -74,7 +75,7 @@ static int await_file(int dir_fd, const char *name, void *data, vxc_log_pending_
     if (fd < 0) {
         return errno == ENOENT ? 0 : vxc_error_from_errno(errno);
     }
-    for (uint64_t waited_ms = 0; is_locked(fd) || has_unlocked_write(dir_fd, fd);
+    for (uint64_t waited_ms = 0; is_locked(fd) || has_write_from_old_release(dir_fd, fd);
          waited_ms += POLL_MS) {
         if (!on_wait(data, name, waited_ms == REPORT_MS)) {
             rv = VXC_ECANCELED;
@@ -98,8 +99,8 @@ static int listing_failed(const char *path, struct vxc_error *err)
     return vxc_error_set(err, vxc_error_from_errno(errno), "%s: %s", path, strerror(errno));
 }
 
-int vxc_log_await_pending(const char *path, struct vxc_error *err, void *data,
-                          vxc_log_pending_cb *on_wait)
+int vxc_log_await_writes_of_dead_process(const char *path, struct vxc_error *err, void *data,
+                                         vxc_log_pending_cb *on_wait)
 {
     DIR *directory = opendir(path);
     int rv = 0;
@@ -117,7 +118,7 @@ int vxc_log_await_pending(const char *path, struct vxc_error *err, void *data,
             break;
         }
         if (is_segment(entry->d_name)) {
-            rv = await_file(dirfd(directory), entry->d_name, data, on_wait);
+            rv = await_writes_to_file(dirfd(directory), entry->d_name, data, on_wait);
         }
         if (rv == VXC_ECANCELED) {
             (void)vxc_error_set(

@@ -12,7 +12,7 @@
 
 #include <stdbool.h>
 
-/* vxc_disk_open_block() for a descriptor that will be passed to the log's device. */
+/* vxc_disk_open_direct() for a descriptor that will be passed to the log's device. */
 int vxc_log_open_for_device(int dir_fd, const char *name, int flags, int *fd);
 
 /* Called repeatedly during a wait, with the name of the segment. `report` is true once, when the
@@ -22,7 +22,7 @@ typedef bool vxc_log_pending_cb(void *data, const char *name, bool report);
 /* Waits until no earlier process can write to the log in the directory `path`, which need not
  * exist. Call it with the data directory lock, before opening the log. Modifies nothing.
  * VXC_ECANCELED, or the error from opening a file. */
-int vxc_log_await_pending(const char *path, struct vxc_error *err, void *data,
-                          vxc_log_pending_cb *on_wait);
+int vxc_log_await_writes_of_dead_process(const char *path, struct vxc_error *err, void *data,
+                                         vxc_log_pending_cb *on_wait);
 
 #endif

@@ -18,7 +18,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-void log_read_on_write(struct vxc_log *log, uint64_t segment, uint64_t offset)
+void log_read_invalidate_from(struct vxc_log *log, uint64_t segment, uint64_t offset)
 {
     struct log_reader *r = &log->reader;
 
@@ -68,7 +68,7 @@ static int open_segment(struct vxc_log *log, const struct log_segment *segment,
         return 0;
     }
     close_segment(r);
-    rv = vxc_disk_open_block(log->dir_fd, segment->name, O_RDONLY, &r->fd);
+    rv = vxc_disk_open_direct(log->dir_fd, segment->name, O_RDONLY, &r->fd);
     if (rv != 0) {
         r->fd = -1;
         return vxc_error_set(err, rv, "%s/%s: open: %s", log->path, segment->name, strerror(errno));
@@ -82,11 +82,12 @@ static int open_segment(struct vxc_log *log, const struct log_segment *segment,
 }
 
 /* Ensures that the window holds [offset, offset + size) of the segment. */
-static int fill_window(struct vxc_log *log, const struct log_segment *segment, uint64_t offset,
-                       size_t size, struct vxc_error *err)
+static int fill_read_buffer(struct vxc_log *log, const struct log_segment *segment, uint64_t offset,
+                            size_t size, struct vxc_error *err)
 {
     struct log_reader *r = &log->reader;
-    size_t wanted = size > LOG_READ_WINDOW ? (size_t)vxc_disk_round_up(size) : LOG_READ_WINDOW;
+    size_t wanted =
+        size > LOG_READ_WINDOW ? (size_t)vxc_disk_round_up_to_block(size) : LOG_READ_WINDOW;
     const uint8_t *background_bytes = log_background_read_find(log, segment->number, offset, size);
 
     if (r->window_size > 0 && offset >= r->window_offset &&
@@ -124,7 +125,7 @@ static int fill_window(struct vxc_log *log, const struct log_segment *segment, u
 static int seek_unit(struct vxc_log *log, uint64_t index, struct vxc_error *err)
 {
     struct log_reader *r = &log->reader;
-    const struct vxc_log_location *location = vxc_log_index_find(&log->index, index);
+    const struct vxc_log_location *location = vxc_log_index_find_location(&log->index, index);
     uint64_t number, offset;
     const struct log_segment *segment;
 
@@ -147,7 +148,7 @@ static int seek_unit(struct vxc_log *log, uint64_t index, struct vxc_error *err)
         }
         rv = open_segment(log, segment, err);
         if (rv == 0) {
-            rv = fill_window(log, segment, offset, VXC_LOG_BLOCK_SIZE, err);
+            rv = fill_read_buffer(log, segment, offset, VXC_LOG_BLOCK_SIZE, err);
         }
         if (rv != 0) {
             return rv;
@@ -169,7 +170,7 @@ static int seek_unit(struct vxc_log *log, uint64_t index, struct vxc_error *err)
                 r->record_index = h.first_index;
                 r->record_offset = VXC_LOG_UNIT_HEADER_SIZE;
             }
-            return fill_window(log, segment, offset, h.size, err);
+            return fill_read_buffer(log, segment, offset, h.size, err);
         }
         offset += h.size;
     }
@@ -227,7 +228,7 @@ int log_read_entry(struct vxc_log *log, uint64_t index, struct vxc_log_entry *en
     return rv;
 }
 
-int log_read_chain(struct vxc_log *log, uint64_t index, uint32_t *chain, struct vxc_error *err)
+int log_read_record_crc(struct vxc_log *log, uint64_t index, uint32_t *chain, struct vxc_error *err)
 {
     struct vxc_log_record record;
     const struct log_unit *unit;

@@ -44,7 +44,7 @@ struct segment_file {
     char name[VXC_LOG_SEGMENT_NAME_SIZE];
 };
 
-struct scan {
+struct recovery_scan {
     struct vxc_log *log;
     struct vxc_error *err;
     bool may_write;
@@ -83,7 +83,7 @@ static int compare_segment_files(const void *a, const void *b)
     return x->number < y->number ? -1 : x->number > y->number;
 }
 
-static int add_file(struct scan *s, const char *name)
+static int add_file(struct recovery_scan *s, const char *name)
 {
     struct segment_file f;
 
@@ -97,7 +97,8 @@ static int add_file(struct scan *s, const char *name)
     }
     if (f.number < s->log->record.first_segment) {
         if (s->may_write) {
-            (void)log_spare_salvage(s->log, name); /* a dropped segment; harmless if it stays */
+            (void)log_spare_adopt_or_unlink_file(
+                s->log, name); /* a dropped segment; harmless if it stays */
         }
         return 0;
     }
@@ -115,7 +116,7 @@ static int add_file(struct scan *s, const char *name)
     return 0;
 }
 
-static int list_files(struct scan *s)
+static int list_files(struct recovery_scan *s)
 {
     struct vxc_log *log = s->log;
     int fd = openat(log->dir_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -146,7 +147,7 @@ static int list_files(struct scan *s)
 }
 
 /* Each segment from first_segment to head_segment must exist exactly once. */
-static int check_files(struct scan *s)
+static int check_no_segment_missing(struct recovery_scan *s)
 {
     const struct vxc_log_base_record *record = &s->log->record;
     uint64_t expected = record->first_segment;
@@ -173,8 +174,8 @@ static int check_files(struct scan *s)
 /* ---- reading ---- */
 
 /* Ensures that the window holds [offset, offset + size). VXC_EIO, VXC_ENOMEM. */
-static int fill_window(struct scan *s, const struct log_segment *segment, uint64_t offset,
-                       uint64_t size)
+static int fill_read_buffer(struct recovery_scan *s, const struct log_segment *segment,
+                            uint64_t offset, uint64_t size)
 {
     uint64_t wanted = size > LOG_SCAN_WINDOW ? size : LOG_SCAN_WINDOW;
     int rv;
@@ -207,15 +208,15 @@ static int fill_window(struct scan *s, const struct log_segment *segment, uint64
     return 0;
 }
 
-static const uint8_t *window_at(const struct scan *s, uint64_t offset)
+static const uint8_t *read_buffer_at(const struct recovery_scan *s, uint64_t offset)
 {
     return s->window + (offset - s->window_offset);
 }
 
 /* ---- segment headers ---- */
 
-static int check_owner(struct scan *s, const struct log_segment *segment,
-                       const struct vxc_log_identity *actual)
+static int check_segment_identity(struct recovery_scan *s, const struct log_segment *segment,
+                                  const struct vxc_log_identity *actual)
 {
     const struct vxc_log_identity *own = &s->log->identity;
 
@@ -230,8 +231,9 @@ static int check_owner(struct scan *s, const struct log_segment *segment,
     return 0;
 }
 
-/* Keeps the window if file i is already open, because check_continuation() has read its start. */
-static int open_file(struct scan *s, size_t i)
+/* Keeps the window if file i is already open, because check_next_segment_continues() has read its
+ * start. */
+static int open_file(struct recovery_scan *s, size_t i)
 {
     int rv;
 
@@ -242,7 +244,7 @@ static int open_file(struct scan *s, size_t i)
     if (s->fd >= 0) {
         (void)close(s->fd); /* read-only */
     }
-    rv = vxc_disk_open_block(s->log->dir_fd, s->files[i].name, O_RDONLY, &s->fd);
+    rv = vxc_disk_open_direct(s->log->dir_fd, s->files[i].name, O_RDONLY, &s->fd);
     if (rv != 0) {
         s->fd = -1;
         return vxc_error_set(s->err, rv == VXC_ENOTFOUND ? VXC_EIO : rv, "%s/%s: open: %s",
@@ -254,7 +256,7 @@ static int open_file(struct scan *s, size_t i)
 
 /* Opens file i as `segment` and reads its header. *bad: the file is empty or its header is corrupt
  * (details in hole_err). Returned errors abort the recovery. */
-static int open_segment(struct scan *s, size_t i, struct log_segment *segment, bool *bad)
+static int open_segment(struct recovery_scan *s, size_t i, struct log_segment *segment, bool *bad)
 {
     struct vxc_log *log = s->log;
     struct stat st;
@@ -279,12 +281,12 @@ static int open_segment(struct scan *s, size_t i, struct log_segment *segment, b
                             (long long)st.st_size);
         return 0;
     }
-    rv = fill_window(s, segment, 0, VXC_LOG_BLOCK_SIZE);
+    rv = fill_read_buffer(s, segment, 0, VXC_LOG_BLOCK_SIZE);
     if (rv != 0) {
         return rv;
     }
-    rv = vxc_log_segment_decode(vxc_slice(window_at(s, 0), VXC_LOG_BLOCK_SIZE), &segment->header,
-                                &s->hole_err);
+    rv = vxc_log_segment_decode(vxc_slice(read_buffer_at(s, 0), VXC_LOG_BLOCK_SIZE),
+                                &segment->header, &s->hole_err);
     if (rv == VXC_EVERSION) {
         *s->err = s->hole_err;
         return vxc_error_prefix(s->err, "%s/%s", log->path, segment->name);
@@ -293,7 +295,7 @@ static int open_segment(struct scan *s, size_t i, struct log_segment *segment, b
     if (*bad) {
         return 0;
     }
-    rv = check_owner(s, segment, &segment->header.identity);
+    rv = check_segment_identity(s, segment, &segment->header.identity);
     if (rv != 0) {
         return rv;
     }
@@ -316,7 +318,7 @@ static int open_segment(struct scan *s, size_t i, struct log_segment *segment, b
 }
 
 /* Initializes the start of the log from its first segment. */
-static void init_log_start(struct scan *s, const struct log_segment *segment)
+static void init_log_start(struct recovery_scan *s, const struct log_segment *segment)
 {
     struct vxc_log *log = s->log;
 
@@ -330,8 +332,9 @@ static void init_log_start(struct scan *s, const struct log_segment *segment)
 
 /* ---- units ---- */
 
-static bool matches_location(const struct scan *s, const struct log_segment *segment,
-                             uint64_t offset, const struct vxc_log_unit_header *h)
+static bool header_matches_its_location(const struct recovery_scan *s,
+                                        const struct log_segment *segment, uint64_t offset,
+                                        const struct vxc_log_unit_header *h)
 {
     return h->log_id == s->log->identity.log_id && h->segment == segment->number &&
            h->offset == offset && h->size <= segment->size - offset;
@@ -339,7 +342,7 @@ static bool matches_location(const struct scan *s, const struct log_segment *seg
 
 static void add_record(void *data, const struct vxc_log_record *record, uint32_t offset)
 {
-    struct scan *s = data;
+    struct recovery_scan *s = data;
 
     (void)offset;
     if (s->visit_rv == 0) {
@@ -360,49 +363,50 @@ static void apply_truncation(struct vxc_log *log, const struct vxc_log_unit_head
     log->last_chain = h->prev_chain;
 }
 
-static void describe_hole(struct scan *s, uint64_t offset, const char *text)
+static void set_missing_unit_error(struct recovery_scan *s, uint64_t offset, const char *text)
 {
     (void)vxc_error_set(&s->hole_err, VXC_ECORRUPT, "offset %" PRIu64 ": %s", offset, text);
 }
 
 /* Adds the unit at `offset` to the log. *bad: it is not a valid next unit (details in hole_err). */
-static int recover_unit(struct scan *s, struct log_segment *segment, uint64_t offset, bool *bad)
+static int recover_unit(struct recovery_scan *s, struct log_segment *segment, uint64_t offset,
+                        bool *bad)
 {
     struct vxc_log *log = s->log;
     struct vxc_log_unit_header h;
-    struct vxc_log_fault fault;
+    struct vxc_log_unit_corruption fault;
     uint64_t term;
     uint32_t chain;
-    int rv = fill_window(s, segment, offset, VXC_LOG_BLOCK_SIZE);
+    int rv = fill_read_buffer(s, segment, offset, VXC_LOG_BLOCK_SIZE);
 
     *bad = true;
     if (rv != 0) {
         return rv;
     }
-    rv = vxc_log_unit_decode(vxc_slice(window_at(s, offset), VXC_LOG_BLOCK_SIZE), &h, &fault);
+    rv = vxc_log_unit_decode(vxc_slice(read_buffer_at(s, offset), VXC_LOG_BLOCK_SIZE), &h, &fault);
     if (rv != 0) {
-        describe_hole(s, offset + fault.offset, fault.text);
+        set_missing_unit_error(s, offset + fault.offset, fault.text);
         return 0;
     }
     if (VXC_PLANTED(recycled_unit_accepted) && h.segment < segment->number) {
         s->sequence = h.sequence;
-    } else if (!matches_location(s, segment, offset, &h) || h.sequence != s->sequence ||
+    } else if (!header_matches_its_location(s, segment, offset, &h) || h.sequence != s->sequence ||
                (h.kind != VXC_LOG_UNIT_TRUNCATE &&
                 (h.first_index != log->last_index + 1 || h.prev_term != log->last_term ||
                  h.prev_chain != log->last_chain)) ||
                (h.kind == VXC_LOG_UNIT_TRUNCATE && h.first_index > log->last_index + 1)) {
-        describe_hole(s, offset, "misplaced or out-of-sequence write unit");
+        set_missing_unit_error(s, offset, "misplaced or out-of-sequence write unit");
         return 0;
     }
-    rv = fill_window(s, segment, offset, h.size);
+    rv = fill_read_buffer(s, segment, offset, h.size);
     if (rv != 0) {
         return rv;
     }
     s->visit_rv = 0;
-    rv = vxc_log_unit_check(vxc_slice(window_at(s, offset), h.size), &h, &term, &chain, add_record,
-                            s, &fault);
+    rv = vxc_log_unit_check(vxc_slice(read_buffer_at(s, offset), h.size), &h, &term, &chain,
+                            add_record, s, &fault);
     if (rv != 0) { /* a unit is valid only as a whole, so drop its intact records too */
-        describe_hole(s, offset + fault.offset, fault.text);
+        set_missing_unit_error(s, offset + fault.offset, fault.text);
         vxc_log_index_truncate(&log->index, h.first_index);
         return 0;
     }
@@ -435,8 +439,8 @@ static int recover_unit(struct scan *s, struct log_segment *segment, uint64_t of
 
 /* Checks every block from `offset` on for a valid unit header of this segment, and updates
  * max_durable_sequence and *torn_end. */
-static int search_unit_headers(struct scan *s, const struct log_segment *segment, uint64_t offset,
-                               uint64_t *torn_end)
+static int search_unit_headers(struct recovery_scan *s, const struct log_segment *segment,
+                               uint64_t offset, uint64_t *torn_end)
 {
     uint64_t o = vxc_disk_next_data(s->fd, offset, segment->size);
 
@@ -445,12 +449,13 @@ static int search_unit_headers(struct scan *s, const struct log_segment *segment
         int rv;
 
         o = o / VXC_LOG_BLOCK_SIZE * VXC_LOG_BLOCK_SIZE;
-        rv = fill_window(s, segment, o, VXC_LOG_BLOCK_SIZE);
+        rv = fill_read_buffer(s, segment, o, VXC_LOG_BLOCK_SIZE);
         if (rv != 0) {
             return rv;
         }
-        if (vxc_log_unit_decode(vxc_slice(window_at(s, o), VXC_LOG_BLOCK_SIZE), &h, NULL) == 0 &&
-            matches_location(s, segment, o, &h)) {
+        if (vxc_log_unit_decode(vxc_slice(read_buffer_at(s, o), VXC_LOG_BLOCK_SIZE), &h, NULL) ==
+                0 &&
+            header_matches_its_location(s, segment, o, &h)) {
             *torn_end = vxc_max_u64(*torn_end, o + h.size);
             s->max_durable_sequence = vxc_max_u64(s->max_durable_sequence, h.durable_sequence);
         }
@@ -463,7 +468,8 @@ static int search_unit_headers(struct scan *s, const struct log_segment *segment
 }
 
 /* The missing unit, or the bad segment header, is corruption if it was once durable. */
-static int classify_hole(struct scan *s, const struct log_segment *segment, bool header_bad)
+static int fail_if_missing_unit_was_durable(struct recovery_scan *s,
+                                            const struct log_segment *segment, bool header_bad)
 {
     bool is_corrupt = s->max_durable_sequence >= s->sequence ||
                       (header_bad && segment->number <= s->log->record.head_segment);
@@ -480,8 +486,8 @@ static int classify_hole(struct scan *s, const struct log_segment *segment, bool
 
 /* Searches the rest of segment `i` and all later files for unit headers, to distinguish a torn tail
  * from corruption. */
-static int search_beyond_hole(struct scan *s, size_t i, const struct log_segment *segment,
-                              bool header_bad)
+static int search_beyond_missing_unit(struct recovery_scan *s, size_t i,
+                                      const struct log_segment *segment, bool header_bad)
 {
     struct log_segment later;
     bool bad;
@@ -503,13 +509,13 @@ static int search_beyond_hole(struct scan *s, size_t i, const struct log_segment
         }
     }
     s->hole_err = hole_err;
-    return rv != 0 ? rv : classify_hole(s, segment, header_bad);
+    return rv != 0 ? rv : fail_if_missing_unit_was_durable(s, segment, header_bad);
 }
 
 /* ---- the scan ---- */
 
 /* Sets *continues if segment i + 1 starts with the next expected sequence number. */
-static int check_continuation(struct scan *s, size_t i, bool *continues)
+static int check_next_segment_continues(struct recovery_scan *s, size_t i, bool *continues)
 {
     struct log_segment next;
     struct vxc_error hole_err = s->hole_err;
@@ -532,7 +538,8 @@ static int check_continuation(struct scan *s, size_t i, bool *continues)
 
 /* A running node may have written the missing unit, and recorded it as durable, after this scan
  * read its position. That position was then simply the end of the log. */
-static bool hole_was_filled(struct scan *s, size_t i, struct log_segment *segment)
+static bool was_missing_unit_written_since(struct recovery_scan *s, size_t i,
+                                           struct log_segment *segment)
 {
     bool bad = true;
 
@@ -541,7 +548,7 @@ static bool hole_was_filled(struct scan *s, size_t i, struct log_segment *segmen
            recover_unit(s, segment, segment->offset, &bad) == 0 && !bad;
 }
 
-static int scan_segment(struct scan *s, size_t i, bool *end)
+static int scan_segment(struct recovery_scan *s, size_t i, bool *end)
 {
     struct vxc_log *log = s->log;
     struct log_segment *segment = log_segment_add(log);
@@ -561,7 +568,7 @@ static int scan_segment(struct scan *s, size_t i, bool *end)
         *end = true;
         s->hole_offset = 0;
         s->sequence = s->sequence == 0 ? log->record.start_sequence : s->sequence;
-        return search_beyond_hole(s, i, segment, true);
+        return search_beyond_missing_unit(s, i, segment, true);
     }
     if (i == 0) {
         init_log_start(s, segment);
@@ -573,9 +580,10 @@ static int scan_segment(struct scan *s, size_t i, bool *end)
         }
     }
     if (!bad) {
-        describe_hole(s, segment->offset, "the segment is full and no valid segment follows it");
+        set_missing_unit_error(s, segment->offset,
+                               "the segment is full and no valid segment follows it");
     }
-    rv = check_continuation(s, i, &bad);
+    rv = check_next_segment_continues(s, i, &bad);
     if (rv != 0 || bad) {
         return rv;
     }
@@ -588,23 +596,26 @@ static int scan_segment(struct scan *s, size_t i, bool *end)
         rv = open_segment(s, i, &reopened, &bad);
         s->hole_err = hole_err;
     }
-    rv = rv != 0 ? rv : search_beyond_hole(s, i, segment, false);
-    return rv == VXC_ECORRUPT && log->read_only && hole_was_filled(s, i, segment) ? 0 : rv;
+    rv = rv != 0 ? rv : search_beyond_missing_unit(s, i, segment, false);
+    return rv == VXC_ECORRUPT && log->read_only && was_missing_unit_written_since(s, i, segment)
+               ? 0
+               : rv;
 }
 
 /* ---- erasing a torn tail ---- */
 
-static int io_error(struct scan *s, const char *name, const char *step, int rv)
+static int io_error(struct recovery_scan *s, const char *name, const char *step, int rv)
 {
     return vxc_error_set(s->err, rv, "%s/%s: %s: %s", s->log->path, name, step, strerror(errno));
 }
 
 /* Zeroes the given range and flushes the segment: the scan may have read cached data that a power
  * failure would lose. */
-static int flush_file(struct scan *s, const char *name, uint64_t zero_from, uint64_t zero_to)
+static int zero_range_and_flush(struct recovery_scan *s, const char *name, uint64_t zero_from,
+                                uint64_t zero_to)
 {
     int fd;
-    int rv = vxc_disk_open_block(s->log->dir_fd, name, O_RDWR, &fd);
+    int rv = vxc_disk_open_direct(s->log->dir_fd, name, O_RDWR, &fd);
 
     if (rv != 0) {
         return io_error(s, name, "open", rv);
@@ -623,7 +634,7 @@ static int flush_file(struct scan *s, const char *name, uint64_t zero_from, uint
 }
 
 /* Removes all but the first `keep` segments: first from the base record, then from the disk. */
-static int remove_torn_segments(struct scan *s, size_t keep)
+static int remove_torn_segments(struct recovery_scan *s, size_t keep)
 {
     struct vxc_log *log = s->log;
     struct vxc_log_base_record record = log->record;
@@ -643,7 +654,7 @@ static int remove_torn_segments(struct scan *s, size_t keep)
         if (fstatat(log->dir_fd, name, &st, 0) == 0) {
             log->stats.recovered_cut_bytes += (uint64_t)st.st_size;
         }
-        if (log_spare_salvage(log, name) != 0) {
+        if (log_spare_adopt_or_unlink_file(log, name) != 0) {
             return io_error(s, name, "unlink", vxc_error_from_errno(errno));
         }
     }
@@ -653,7 +664,7 @@ static int remove_torn_segments(struct scan *s, size_t keep)
     return 0;
 }
 
-static int erase_torn_tail(struct scan *s)
+static int erase_torn_tail(struct recovery_scan *s)
 {
     struct vxc_log *log = s->log;
     bool header_bad = s->file_count > 0 && s->hole_offset == 0;
@@ -670,7 +681,8 @@ static int erase_torn_tail(struct scan *s)
     rv = remove_torn_segments(s, keep);
     for (size_t i = 0; rv == 0 && i < keep; i++) {
         bool last = i + 1 == keep && !header_bad;
-        rv = flush_file(s, s->files[i].name, last ? s->hole_offset : 0, last ? s->torn_end : 0);
+        rv = zero_range_and_flush(s, s->files[i].name, last ? s->hole_offset : 0,
+                                  last ? s->torn_end : 0);
     }
     if (rv == 0 && !header_bad && s->torn_end > s->hole_offset) {
         log->stats.recovered_cut_bytes += s->torn_end - s->hole_offset;
@@ -679,7 +691,7 @@ static int erase_torn_tail(struct scan *s)
 }
 
 /* Opens the last segment for appending. */
-static int open_current(struct scan *s)
+static int open_last_segment(struct recovery_scan *s)
 {
     struct vxc_log *log = s->log;
     struct log_segment *segment = log_segment_current(log);
@@ -698,7 +710,7 @@ static int open_current(struct scan *s)
 
 /* ---- checking the log against its base ---- */
 
-static int check_base(struct scan *s)
+static int check_log_matches_base(struct recovery_scan *s)
 {
     const struct vxc_log *log = s->log;
     const struct vxc_log_base_record *record = &log->record;
@@ -725,14 +737,14 @@ static int check_base(struct scan *s)
     return 0;
 }
 
-static int recover(struct scan *s)
+static int recover(struct recovery_scan *s)
 {
     struct vxc_log *log = s->log;
     bool end = false;
     int rv = list_files(s);
 
     if (rv == 0) {
-        rv = check_files(s);
+        rv = check_no_segment_missing(s);
     }
     for (size_t i = 0; rv == 0 && !end && i < s->file_count; i++) {
         rv = scan_segment(s, i, &end);
@@ -743,20 +755,20 @@ static int recover(struct scan *s)
         s->sequence = log->record.durable_sequence + 1;
     }
     if (rv == 0) {
-        rv = check_base(s);
+        rv = check_log_matches_base(s);
     }
     if (rv == 0 && s->may_write) {
         rv = erase_torn_tail(s);
     }
     if (rv == 0 && s->may_write) {
-        rv = open_current(s);
+        rv = open_last_segment(s);
     }
     return rv;
 }
 
 /* The number of the first segment that may hold entries after the base, according to the file
  * names. */
-static uint64_t first_needed_segment(const struct scan *s)
+static uint64_t first_needed_segment(const struct recovery_scan *s)
 {
     const struct vxc_log_base_record *record = &s->log->record;
     uint64_t number = record->first_segment;
@@ -773,11 +785,11 @@ static uint64_t first_needed_segment(const struct scan *s)
 static int scan_log(struct vxc_log *log, bool may_write, uint64_t *needed_segment,
                     struct vxc_error *err)
 {
-    struct scan s = {.log = log,
-                     .err = err,
-                     .may_write = may_write,
-                     .fd = -1,
-                     .max_durable_sequence = log->record.durable_sequence};
+    struct recovery_scan s = {.log = log,
+                              .err = err,
+                              .may_write = may_write,
+                              .fd = -1,
+                              .max_durable_sequence = log->record.durable_sequence};
     int rv;
 
     log_segment_deinit(log);
@@ -791,7 +803,7 @@ static int scan_log(struct vxc_log *log, bool may_write, uint64_t *needed_segmen
         log->next_sequence = s.sequence;
         log->next_segment = log->record.first_segment + log->segment_count;
         log->durable_sequence = s.sequence - 1;
-        log->marked_sequence = s.max_durable_sequence;
+        log->recorded_durable_sequence = s.max_durable_sequence;
         log->content_sequence = s.content_sequence;
         log->durable_index = log->last_index;
         log->released_index = log->last_index;

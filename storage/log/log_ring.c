@@ -15,14 +15,14 @@
 enum { RING_ENTRIES = 16 };
 static_assert(RING_ENTRIES >= 2 * VXC_LOG_INFLIGHT_MAX, "a submission entry is always free");
 
-struct ring {
+struct io_uring_device {
     struct vxc_log_device device;
     struct io_uring uring;
 };
 
 static void ring_submit(struct vxc_log_device *device, struct vxc_log_write *write)
 {
-    struct ring *ring = (struct ring *)device;
+    struct io_uring_device *ring = (struct io_uring_device *)device;
     struct io_uring_sqe *sqe = io_uring_get_sqe(&ring->uring);
     int rv;
 
@@ -39,7 +39,7 @@ static void ring_submit(struct vxc_log_device *device, struct vxc_log_write *wri
 
 static struct vxc_log_write *ring_collect(struct vxc_log_device *device)
 {
-    struct ring *ring = (struct ring *)device;
+    struct io_uring_device *ring = (struct io_uring_device *)device;
     struct io_uring_cqe *cqe;
 
     while (io_uring_peek_cqe(&ring->uring, &cqe) == 0) {
@@ -61,16 +61,16 @@ static struct vxc_log_write *ring_collect(struct vxc_log_device *device)
 
 static void ring_free(struct vxc_log_device *device)
 {
-    struct ring *ring = (struct ring *)device;
+    struct io_uring_device *ring = (struct io_uring_device *)device;
 
     io_uring_queue_exit(&ring->uring);
     (void)close(device->event_fd); /* an eventfd has no data to lose */
     vxc_free(ring);
 }
 
-int vxc_log_ring_create(struct vxc_log_device **device)
+int vxc_log_io_uring_create(struct vxc_log_device **device)
 {
-    struct ring *ring = vxc_calloc(1, sizeof *ring);
+    struct io_uring_device *ring = vxc_calloc(1, sizeof *ring);
     struct io_uring_probe *probe;
 
     if (ring == NULL) {

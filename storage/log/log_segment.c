@@ -40,7 +40,7 @@ bool log_job_finish(struct vxc_log *log, int rv, int errnum, bool *failed, const
     return rv == 0;
 }
 
-bool log_segment_no_space(const struct vxc_log *log)
+bool log_segment_is_out_of_space(const struct vxc_log *log)
 {
     return log->spare_failed || log->activation_failed || log->rotation_failed || log->write_failed;
 }
@@ -77,7 +77,7 @@ static int write_header_and_rename(struct log_segment *segment, const char **ste
 }
 
 /* Any step may run out of space; a retry resumes after the rename if that succeeded. */
-static int activate(struct log_segment *segment, const char **step)
+static int activate_segment_file(struct log_segment *segment, const char **step)
 {
     struct vxc_log *log = segment->log;
     struct vxc_log_base_record record;
@@ -99,19 +99,19 @@ static int activate(struct log_segment *segment, const char **step)
     return rv;
 }
 
-static void activate_run(struct vxc_log_job *job)
+static void run_activation_job(struct vxc_log_job *job)
 {
-    struct log_segment *segment = log_segment_of(job);
+    struct log_segment *segment = log_segment_of_job(job);
     const struct vxc_log *log = segment->log;
     const char *step;
 
-    job->rv = activate(segment, &step);
+    job->rv = activate_segment_file(segment, &step);
     if (job->rv != 0 && !vxc_is_resource_error(job->rv)) {
         vxc_fatal("%s/%s: %s failed: %s", log->path, segment->name, step, strerror(errno));
     }
 }
 
-static void activate_done(struct vxc_log_job *job)
+static void on_activation_done(struct vxc_log_job *job)
 {
     struct vxc_log *log = job->data;
     struct log_segment *segment = log_segment_current(log);
@@ -123,9 +123,9 @@ static void activate_done(struct vxc_log_job *job)
         log_job_finish(log, job->rv, ENOSPC, &log->activation_failed, "activating a segment");
 }
 
-static void activate_start(struct vxc_log *log, struct log_segment *segment)
+static void start_activation_job(struct vxc_log *log, struct log_segment *segment)
 {
-    segment->job = (struct vxc_log_job){.run = activate_run, .done = activate_done};
+    segment->job = (struct vxc_log_job){.run = run_activation_job, .done = on_activation_done};
     segment->activating = true;
     log_job_submit(log, &segment->job);
 }
@@ -176,7 +176,7 @@ static bool rotate(struct vxc_log *log, uint64_t need, uint64_t first_index, uin
     log->rotation_failed = segment == NULL;
     if (segment == NULL) {
         log->shortage = VXC_ENOMEM;
-        return false; /* retried by the next log_issue() */
+        return false; /* retried by the next log_submit_waiting_units() */
     }
     segment->number = log->next_segment++;
     segment->size = log->spare.size;
@@ -195,7 +195,7 @@ static bool rotate(struct vxc_log *log, uint64_t need, uint64_t first_index, uin
     vxc_log_segment_name(segment->number, first_index, segment->name);
     log->spare.state = SPARE_NONE;
     log->wanted_size = 0;
-    activate_start(log, segment);
+    start_activation_job(log, segment);
     return true;
 }
 
@@ -222,10 +222,10 @@ struct space_estimate {
 static struct space_estimate estimate_space(const struct vxc_log *log, uint64_t more)
 {
     const struct log_segment *current = log_segment_current(log);
-    struct space_estimate o = {.waiting = vxc_disk_round_up(more)};
+    struct space_estimate o = {.waiting = vxc_disk_round_up_to_block(more)};
 
     for (uint64_t i = log->units_issued; i < log->units_end; i++) {
-        o.waiting += vxc_disk_round_up(log_unit_at(log, i)->size);
+        o.waiting += vxc_disk_round_up_to_block(log_unit_at(log, i)->size);
     }
     if (current != NULL) {
         o.available += current->size - current->offset;
@@ -240,7 +240,7 @@ bool log_segment_is_full(const struct vxc_log *log, uint64_t more)
 {
     struct space_estimate o;
 
-    if (!log_segment_no_space(log)) {
+    if (!log_segment_is_out_of_space(log)) {
         return false;
     }
     if (log->write_failed) {
@@ -261,11 +261,11 @@ struct vxc_log_space vxc_log_space(const struct vxc_log *log)
     struct vxc_log_space space = {.available = UINT64_MAX, .reserve = reserve_bytes(log)};
     struct space_estimate o;
 
-    if (log->pair_size < vxc_min_u64(VXC_LOG_SEGMENT_SIZE_MIN, log->segment_size_max)) {
-        space.entry_max = log->pair_size - 2 * VXC_LOG_BLOCK_SIZE; /* minus all headers */
-        space.can_grow = !log_segment_no_space(log) && log_growth_may_retry(log);
+    if (log->recycled_size_min < vxc_min_u64(VXC_LOG_SEGMENT_SIZE_MIN, log->segment_size_max)) {
+        space.entry_max = log->recycled_size_min - 2 * VXC_LOG_BLOCK_SIZE; /* minus all headers */
+        space.can_grow = !log_segment_is_out_of_space(log) && log_growth_may_retry(log);
     }
-    if (!log_segment_no_space(log)) {
+    if (!log_segment_is_out_of_space(log)) {
         return space;
     }
     o = estimate_space(log, 0);
@@ -277,11 +277,11 @@ struct vxc_log_space vxc_log_space(const struct vxc_log *log)
     return space;
 }
 
-bool vxc_log_awaits_segment(struct vxc_log *log, size_t size)
+bool vxc_log_must_wait_for_segment(struct vxc_log *log, size_t size)
 {
     struct space_estimate o;
 
-    if (log_segment_no_space(log) || log->spare.state == SPARE_READY) {
+    if (log_segment_is_out_of_space(log) || log->spare.state == SPARE_READY) {
         return false;
     }
     o = estimate_space(log, size + reserve_bytes(log));
@@ -290,7 +290,7 @@ bool vxc_log_awaits_segment(struct vxc_log *log, size_t size)
     }
     vxc_segment_worker_collect(log->segment_worker);
     log_segment_maintain(log);
-    return !log_segment_no_space(log) && log->spare.state != SPARE_READY;
+    return !log_segment_is_out_of_space(log) && log->spare.state != SPARE_READY;
 }
 
 /* Rotates early if the current segment is below required_size. The first unissued unit, if any,
@@ -316,13 +316,13 @@ void log_segment_maintain(struct vxc_log *log)
 {
     struct log_segment *current;
 
-    if (log_segment_no_space(log) && vxc_clock_now_us() < log->retry_us) {
+    if (log_segment_is_out_of_space(log) && vxc_clock_now_us() < log->retry_us) {
         return;
     }
     rotate_if_too_small(log);
     current = log_segment_current(log);
     if (current != NULL && !current->active && !current->activating) {
-        activate_start(log, current);
+        start_activation_job(log, current);
     }
     if (current == NULL || current->active) {
         log_spare_maintain(log);
@@ -352,7 +352,7 @@ void log_segment_drop(struct vxc_log *log, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
         vxc_check(!log->segments[i]->activating);
-        log_spare_offer(log, log->segments[i]);
+        log_spare_recycle_or_remove(log, log->segments[i]);
     }
     log->segment_count -= count;
     if (log->segment_count > 0) {

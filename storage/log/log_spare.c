@@ -39,7 +39,7 @@
 /* ---- preparation, on the segment worker ---- */
 
 /* Whether the file was last used as a segment that this log has dropped. */
-static bool was_dropped(const struct prepare_job *p, int fd, uint8_t *block)
+static bool is_dropped_segment_file(const struct spare_prepare_job *p, int fd, uint8_t *block)
 {
     struct vxc_log_segment_header header;
 
@@ -50,7 +50,7 @@ static bool was_dropped(const struct prepare_job *p, int fd, uint8_t *block)
 
 /* Keeps the contents of a dropped segment and erases anything else: release 0.1.0 writes units
  * before the rename, so it can leave some with the next segment's number. */
-static int erase_unless_recycled(const struct prepare_job *p, struct log_spare *spare,
+static int erase_unless_recycled(const struct spare_prepare_job *p, struct log_spare_segment *spare,
                                  uint64_t size)
 {
     uint8_t *bytes = vxc_disk_buffer_alloc(LOG_READ_WINDOW);
@@ -60,7 +60,7 @@ static int erase_unless_recycled(const struct prepare_job *p, struct log_spare *
     if (bytes == NULL) {
         return VXC_ENOMEM;
     }
-    spare->recycled = was_dropped(p, spare->fd, bytes);
+    spare->recycled = is_dropped_segment_file(p, spare->fd, bytes);
     at = spare->recycled ? size : vxc_disk_next_data(spare->fd, 0, size);
     while (rv == 0 && at < size) {
         const size_t part = (size_t)vxc_min_u64(size - at, LOG_READ_WINDOW);
@@ -76,7 +76,7 @@ static int erase_unless_recycled(const struct prepare_job *p, struct log_spare *
 }
 
 /* Allocates the file's blocks up to `size`. The file is currently `kept` bytes long. */
-static int allocate(struct log_spare *spare, uint64_t kept, uint64_t size)
+static int allocate(struct log_spare_segment *spare, uint64_t kept, uint64_t size)
 {
     const uint64_t written = spare->recycled ? kept : 0;
     bool reserved = true;
@@ -98,7 +98,7 @@ static int allocate(struct log_spare *spare, uint64_t kept, uint64_t size)
     return rv == 0 && fsync(spare->fd) != 0 ? vxc_error_from_errno(errno) : rv;
 }
 
-static int prepare_file(const struct prepare_job *p, struct log_spare *spare)
+static int prepare_file(const struct spare_prepare_job *p, struct log_spare_segment *spare)
 {
     struct stat st;
     uint64_t kept;
@@ -147,10 +147,10 @@ static int recycle(int dir_fd, const char *name)
                : unlinkat(dir_fd, name, 0);
 }
 
-static void prepare_run(struct vxc_log_job *job)
+static void run_prepare_job(struct vxc_log_job *job)
 {
-    struct prepare_job *p = (struct prepare_job *)job;
-    struct log_spare spare = {.state = SPARE_READY, .fd = -1};
+    struct spare_prepare_job *p = (struct spare_prepare_job *)job;
+    struct log_spare_segment spare = {.state = SPARE_READY, .fd = -1};
 
     if (p->source != NULL) {
         (void)recycle(p->dir_fd, p->source->name); /* on failure, the next open removes it */
@@ -174,44 +174,44 @@ static void prepare_run(struct vxc_log_job *job)
 
 /* ---- dropped segments ---- */
 
-static void free_dropped(struct vxc_log *log, struct log_segment *segment)
+static void free_dropped_segment(struct vxc_log *log, struct log_segment *segment)
 {
     log->stats.bytes_dropped -= segment->size;
     vxc_free(segment);
 }
 
-static void unlink_run(struct vxc_log_job *job)
+static void run_unlink_job(struct vxc_log_job *job)
 {
-    const struct log_segment *segment = log_segment_of(job);
+    const struct log_segment *segment = log_segment_of_job(job);
 
     /* on failure, the next open removes it */
     (void)unlinkat(segment->log->dir_fd, segment->name, 0);
 }
 
-static void unlink_done(struct vxc_log_job *job)
+static void on_unlink_done(struct vxc_log_job *job)
 {
     struct vxc_log *log = job->data;
 
     log->jobs--;
     log->retry_us = 0; /* there may be space now */
-    free_dropped(log, log_segment_of(job));
+    free_dropped_segment(log, log_segment_of_job(job));
 }
 
-static void unlink_start(struct vxc_log *log, struct log_segment *segment)
+static void start_unlink_job(struct vxc_log *log, struct log_segment *segment)
 {
-    segment->job = (struct vxc_log_job){.run = unlink_run, .done = unlink_done};
+    segment->job = (struct vxc_log_job){.run = run_unlink_job, .done = on_unlink_done};
     log_job_submit(log, &segment->job);
 }
 
-void log_spare_offer(struct vxc_log *log, struct log_segment *segment)
+void log_spare_recycle_or_remove(struct vxc_log *log, struct log_segment *segment)
 {
     if (segment->fd >= 0) {
         (void)close(segment->fd); /* its contents are obsolete */
     }
     log->stats.bytes_dropped += segment->size;
-    if (segment->size < log->pair_size || segment->size > log->segment_size_max ||
+    if (segment->size < log->recycled_size_min || segment->size > log->segment_size_max ||
         !segment->active) {
-        unlink_start(log, segment);
+        start_unlink_job(log, segment);
         return;
     }
     segment->dropped_ms = UINT64_MAX;
@@ -221,7 +221,7 @@ void log_spare_offer(struct vxc_log *log, struct log_segment *segment)
 }
 
 /* Whether the next preparation would use a dropped segment. */
-static bool wants_dropped(const struct vxc_log *log)
+static bool should_recycle_dropped_segment(const struct vxc_log *log)
 {
     if (log->dropped == NULL || log->wanted_size > log->segment_size_max) {
         return false;
@@ -230,9 +230,9 @@ static bool wants_dropped(const struct vxc_log *log)
            (log->dropped->size == log->spare.size && !log->spare.recycled);
 }
 
-uint64_t vxc_log_expire_dropped(struct vxc_log *log, uint64_t bytes_max, uint64_t now_ms)
+uint64_t vxc_log_expire_dropped_segments(struct vxc_log *log, uint64_t bytes_max, uint64_t now_ms)
 {
-    const uint64_t count_max = bytes_max / log->segment_size + wants_dropped(log);
+    const uint64_t count_max = bytes_max / log->segment_size + should_recycle_dropped_segment(log);
     struct log_segment **link = &log->dropped;
     uint64_t wait_ms = UINT64_MAX;
 
@@ -242,7 +242,7 @@ uint64_t vxc_log_expire_dropped(struct vxc_log *log, uint64_t bytes_max, uint64_
         segment->dropped_ms = vxc_min_u64(segment->dropped_ms, now_ms);
         if (kept == count_max || now_ms - segment->dropped_ms >= VXC_LOG_RECYCLE_MS) {
             *link = segment->older;
-            unlink_start(log, segment);
+            start_unlink_job(log, segment);
         } else {
             wait_ms = segment->dropped_ms + VXC_LOG_RECYCLE_MS - now_ms;
             link = &segment->older;
@@ -254,7 +254,7 @@ uint64_t vxc_log_expire_dropped(struct vxc_log *log, uint64_t bytes_max, uint64_
 
 /* ---- the spare ---- */
 
-static void prepare_done(struct vxc_log_job *job)
+static void on_prepare_done(struct vxc_log_job *job)
 {
     struct vxc_log *log = job->data;
 
@@ -263,23 +263,23 @@ static void prepare_done(struct vxc_log_job *job)
     if (log_job_finish(log, job->rv, log->prepare.errnum, &log->spare_failed,
                        "preparing a segment")) {
         log->spare = log->prepare.result;
-        log_growth_on_spare(log);
+        log_growth_on_spare_ready(log);
     }
 }
 
-static void prepare_init(struct vxc_log *log)
+static void init_prepare_job(struct vxc_log *log)
 {
     log->prepare =
-        (struct prepare_job){.job = {.run = prepare_run, .done = prepare_done},
-                             .dir_fd = log->dir_fd,
-                             .open_flags = log->device->open_flags,
-                             .size = vxc_max_u64(log->segment_size, log->wanted_size),
-                             .size_min = log->pair_size,
-                             .size_max = vxc_max_u64(log->segment_size_max, log->wanted_size),
-                             .size_needed = log->wanted_size,
-                             .size_before = log->spare.size,
-                             .log_id = log->identity.log_id,
-                             .first_segment = log->next_segment - log->segment_count};
+        (struct spare_prepare_job){.job = {.run = run_prepare_job, .done = on_prepare_done},
+                                   .dir_fd = log->dir_fd,
+                                   .open_flags = log->device->open_flags,
+                                   .size = vxc_max_u64(log->segment_size, log->wanted_size),
+                                   .size_min = log->recycled_size_min,
+                                   .size_max = vxc_max_u64(log->segment_size_max, log->wanted_size),
+                                   .size_needed = log->wanted_size,
+                                   .size_before = log->spare.size,
+                                   .log_id = log->identity.log_id,
+                                   .first_segment = log->next_segment - log->segment_count};
 }
 
 void log_spare_close(struct vxc_log *log)
@@ -292,7 +292,7 @@ void log_spare_close(struct vxc_log *log)
 
 void log_spare_maintain(struct vxc_log *log)
 {
-    const bool recycles = wants_dropped(log);
+    const bool recycles = should_recycle_dropped_segment(log);
     const bool grows = log->spare.size < log->segment_size && log_growth_may_retry(log);
 
     if (log->spare.state == SPARE_PREPARING ||
@@ -300,7 +300,7 @@ void log_spare_maintain(struct vxc_log *log)
         return;
     }
     log_spare_close(log);
-    prepare_init(log);
+    init_prepare_job(log);
     if (recycles) {
         log->prepare.source = log->dropped;
         log->dropped = log->dropped->older;
@@ -313,17 +313,17 @@ void log_spare_maintain(struct vxc_log *log)
 
 int log_spare_prepare_now(struct vxc_log *log, struct vxc_error *err)
 {
-    struct prepare_job *p = &log->prepare;
+    struct spare_prepare_job *p = &log->prepare;
 
-    prepare_init(log);
-    prepare_run(&p->job);
+    init_prepare_job(log);
+    run_prepare_job(&p->job);
     if (p->job.rv != 0) {
         return vxc_error_set(err, p->job.rv,
                              "%s: cannot preallocate a Raft log segment of %llu bytes: %s",
                              log->path, (unsigned long long)p->size, strerror(p->errnum));
     }
     log->spare = p->result;
-    log_growth_on_spare(log);
+    log_growth_on_spare_ready(log);
     return 0;
 }
 
@@ -334,7 +334,7 @@ static uint64_t file_size(int dir_fd, const char *name)
     return fstatat(dir_fd, name, &st, 0) == 0 ? (uint64_t)st.st_size : 0;
 }
 
-int log_spare_salvage(const struct vxc_log *log, const char *name)
+int log_spare_adopt_or_unlink_file(const struct vxc_log *log, const char *name)
 {
     const uint64_t size = file_size(log->dir_fd, name);
 
@@ -350,7 +350,8 @@ void log_spare_deinit(struct vxc_log *log)
         struct log_segment *segment = log->dropped;
 
         log->dropped = segment->older;
-        (void)log_spare_salvage(log, segment->name); /* on failure, the next open removes it */
-        free_dropped(log, segment);
+        (void)log_spare_adopt_or_unlink_file(
+            log, segment->name); /* on failure, the next open removes it */
+        free_dropped_segment(log, segment);
     }
 }

@@ -13,7 +13,7 @@ static_assert((size_t)LOG_UNIT_CAPACITY_MIN << (LOG_POOL_CLASSES - 1) >= VXC_LOG
               "the largest class holds the largest unit");
 static_assert(LOG_UNIT_CAPACITY_MIN % VXC_LOG_BLOCK_SIZE == 0, "units end at blocks");
 
-static unsigned pool_class(size_t capacity)
+static unsigned buffer_size_class(size_t capacity)
 {
     unsigned class = 0;
 
@@ -26,7 +26,7 @@ static unsigned pool_class(size_t capacity)
 
 static struct log_unit *unit_acquire(struct vxc_log *log, size_t capacity)
 {
-    unsigned class = pool_class(capacity);
+    unsigned class = buffer_size_class(capacity);
     struct log_unit *unit = log->pool[class];
 
     if (unit != NULL) {
@@ -56,7 +56,7 @@ static void unit_free(struct log_unit *unit)
 
 static void unit_release(struct vxc_log *log, struct log_unit *unit)
 {
-    unsigned class = pool_class(unit->capacity);
+    unsigned class = buffer_size_class(unit->capacity);
 
     log->stats.bytes_in_memory -= unit->capacity;
     if (log->pool_bytes + unit->capacity > LOG_POOL_BYTES_MAX) {
@@ -140,7 +140,8 @@ int log_unit_reserve(const struct vxc_log *log, struct log_unit *unit, uint32_t 
     return 0;
 }
 
-void log_unit_put(struct log_unit *unit, const struct vxc_log_record *record, uint32_t *crc)
+void log_unit_append_record(struct log_unit *unit, const struct vxc_log_record *record,
+                            uint32_t *crc)
 {
     vxc_check(record->index == unit->first_index + unit->count);
     unit->offsets[unit->count++] = (uint32_t)unit->size;
@@ -148,7 +149,7 @@ void log_unit_put(struct log_unit *unit, const struct vxc_log_record *record, ui
     unit->size += vxc_log_record_size(record->payload.size);
 }
 
-uint32_t log_unit_last_chain(const struct log_unit *unit)
+uint32_t log_unit_last_record_crc(const struct log_unit *unit)
 {
     return unit->count == 0 ? 0 : vxc_log_record_crc(unit->data + unit->offsets[unit->count - 1]);
 }
@@ -187,7 +188,7 @@ struct log_unit *log_unit_find(const struct vxc_log *log, uint64_t index)
     return index - unit->first_index < unit->count ? unit : NULL;
 }
 
-void log_unit_collect(struct vxc_log *log)
+void log_unit_free_released(struct vxc_log *log)
 {
     while (log->units_begin < log->units_durable) {
         struct log_unit *unit = log_unit_at(log, log->units_begin);

@@ -35,9 +35,9 @@ static void record_flush_latency(struct vxc_log *log, uint64_t now_us, uint64_t 
 }
 
 /* How long flushed units have waited without any becoming durable; 0 if none wait for the disk. */
-static uint64_t waiting_us(const struct vxc_log *log, uint64_t now_us)
+static uint64_t write_stall_us(const struct vxc_log *log, uint64_t now_us)
 {
-    return log->units_durable == log->units_flushed || log_segment_no_space(log) ||
+    return log->units_durable == log->units_flushed || log_segment_is_out_of_space(log) ||
                    now_us < log->progress_us
                ? 0
                : now_us - log->progress_us;
@@ -45,13 +45,14 @@ static uint64_t waiting_us(const struct vxc_log *log, uint64_t now_us)
 
 uint64_t log_recent_flush_us(const struct vxc_log *log, uint64_t now_us)
 {
-    return vxc_max_u64(waiting_us(log, now_us), vxc_peak_get(&log->recent, now_us, PEAK_PERIOD_US));
+    return vxc_max_u64(write_stall_us(log, now_us),
+                       vxc_peak_get(&log->recent, now_us, PEAK_PERIOD_US));
 }
 
 /* ---- append ---- */
 
 /* The unit that receives the next entry, or NULL. */
-static struct log_unit *open_unit(const struct vxc_log *log)
+static struct log_unit *current_open_unit(const struct vxc_log *log)
 {
     struct log_unit *unit;
 
@@ -64,7 +65,7 @@ static struct log_unit *open_unit(const struct vxc_log *log)
 
 static int find_unit_for_record(struct vxc_log *log, uint32_t size, struct log_unit **found)
 {
-    struct log_unit *unit = open_unit(log);
+    struct log_unit *unit = current_open_unit(log);
     bool fits = false;
     int rv = 0;
 
@@ -126,7 +127,7 @@ int vxc_log_append(struct vxc_log *log, uint64_t index, uint64_t term, uint16_t 
         }
         return rv;
     }
-    log_unit_put(unit, &record, &log->last_chain);
+    log_unit_append_record(unit, &record, &log->last_chain);
     log->last_index = index;
     log->last_term = term;
     return 0;
@@ -145,9 +146,9 @@ static void adapt_unit_capacity(struct vxc_log *log, size_t size)
     log->unit_capacity = want > LOG_UNIT_SIZE_TARGET ? LOG_UNIT_SIZE_TARGET : want;
 }
 
-static bool issue_unit(struct vxc_log *log, struct log_unit *unit)
+static bool submit_unit(struct vxc_log *log, struct log_unit *unit)
 {
-    uint64_t size = vxc_disk_round_up(unit->size);
+    uint64_t size = vxc_disk_round_up_to_block(unit->size);
     struct vxc_log_unit_header header = {.size = (uint32_t)size,
                                          .kind = unit->kind,
                                          .count = unit->count,
@@ -157,7 +158,7 @@ static bool issue_unit(struct vxc_log *log, struct log_unit *unit)
                                          .first_index = unit->first_index,
                                          .prev_term = unit->prev_term,
                                          .prev_chain = unit->prev_chain,
-                                         .last_chain = log_unit_last_chain(unit)};
+                                         .last_chain = log_unit_last_record_crc(unit)};
     struct log_segment *segment;
 
     if (!log_segment_find_space(log, size, unit->first_index, unit->prev_term, unit->prev_chain,
@@ -179,7 +180,7 @@ static bool issue_unit(struct vxc_log *log, struct log_unit *unit)
                                          .offset = segment->offset,
                                          .data = unit->data,
                                          .size = (size_t)size};
-    log->marked_sequence = log->durable_sequence;
+    log->recorded_durable_sequence = log->durable_sequence;
     if (unit->kind != VXC_LOG_UNIT_MARKER) {
         log->content_sequence = header.sequence;
         log->content_index = unit->first_index;
@@ -214,25 +215,25 @@ static void retry_failed_writes(struct vxc_log *log)
     }
 }
 
-void log_issue(struct vxc_log *log)
+void log_submit_waiting_units(struct vxc_log *log)
 {
     retry_failed_writes(log);
     while (log->units_issued < log->units_flushed &&
            log->units_issued - log->units_durable < VXC_LOG_INFLIGHT_MAX &&
-           issue_unit(log, log_unit_at(log, log->units_issued))) {
+           submit_unit(log, log_unit_at(log, log->units_issued))) {
         log->units_issued++;
     }
     log_segment_maintain(log);
 }
 
 /* Marks all units as flushed, and issues as many as possible. */
-static void issue_all(struct vxc_log *log)
+static void flush_and_submit_units(struct vxc_log *log)
 {
     if (log->units_durable == log->units_flushed) {
         log->progress_us = vxc_clock_now_us(); /* the wait starts now */
     }
     log->units_flushed = log->units_end;
-    log_issue(log);
+    log_submit_waiting_units(log);
 }
 
 bool vxc_log_is_out_of_space(const struct vxc_log *log)
@@ -247,7 +248,7 @@ int vxc_log_flush(struct vxc_log *log)
     if (log->read_only) {
         return VXC_EREADONLY;
     }
-    issue_all(log);
+    flush_and_submit_units(log);
     return vxc_log_is_out_of_space(log) ? VXC_ENOSPC : 0;
 }
 
@@ -291,13 +292,13 @@ static void collect_writes(struct vxc_log *log)
         }
         unit->written = true;
         log->write_failed = log->write_failed && has_write_to_retry(log);
-        log_read_on_write(log, unit->segment->number, write->offset);
+        log_read_invalidate_from(log, unit->segment->number, write->offset);
         record_flush_latency(log, now_us, now_us - unit->issued_us);
     }
 }
 
 /* Advances over the contiguous prefix of written units. True if durable_index changed. */
-static bool advance_durable(struct vxc_log *log)
+static bool advance_durable_index(struct vxc_log *log)
 {
     uint64_t before = log->durable_index;
     const uint64_t units_before = log->units_durable;
@@ -333,9 +334,9 @@ bool vxc_log_poll(struct vxc_log *log)
     }
     vxc_segment_worker_collect(log->segment_worker);
     collect_writes(log);
-    moved = advance_durable(log);
-    log_issue(log);
-    log_unit_collect(log);
+    moved = advance_durable_index(log);
+    log_submit_waiting_units(log);
+    log_unit_free_released(log);
     return moved;
 }
 
@@ -364,7 +365,7 @@ static void wait_for_progress(struct vxc_log *log)
 }
 
 /* Waits for the issued units and issues no others. False if one of them found no space. */
-static bool drain(struct vxc_log *log)
+static bool await_submitted_units(struct vxc_log *log)
 {
     const uint64_t units_flushed = log->units_flushed;
 
@@ -393,7 +394,7 @@ void vxc_log_sync(struct vxc_log *log)
     (void)vxc_log_flush(log); /* the loop below detects lack of space */
     (void)vxc_log_poll(log);
     while (log->units_durable < log->units_end) {
-        if (log_segment_no_space(log) && !is_waiting_for_disk(log)) {
+        if (log_segment_is_out_of_space(log) && !is_waiting_for_disk(log)) {
             return;
         }
         wait_for_progress(log);
@@ -402,28 +403,28 @@ void vxc_log_sync(struct vxc_log *log)
 
 /* ---- markers ---- */
 
-void log_write_marker(struct vxc_log *log)
+void log_write_durability_marker(struct vxc_log *log)
 {
     struct log_unit *unit;
 
-    if (log->content_sequence <= log->marked_sequence || log->units_end != log->units_durable ||
-        log_segment_no_space(log)) {
+    if (log->content_sequence <= log->recorded_durable_sequence ||
+        log->units_end != log->units_durable || log_segment_is_out_of_space(log)) {
         return;
     }
     if (log_unit_begin(log, VXC_LOG_UNIT_MARKER, 0, &unit) == 0) {
-        issue_all(log);
+        flush_and_submit_units(log);
     }
 }
 
-void vxc_log_omit_marker(struct vxc_log *log, uint64_t index)
+void vxc_log_skip_durability_marker(struct vxc_log *log, uint64_t index)
 {
     if (index == log->last_index && index == log->content_index &&
-        log->marked_sequence + 1 == log->content_sequence) {
+        log->recorded_durable_sequence + 1 == log->content_sequence) {
         log->omitted_sequence = log->content_sequence;
     }
 }
 
-uint64_t vxc_log_idle(struct vxc_log *log, uint64_t now_ms)
+uint64_t vxc_log_on_idle(struct vxc_log *log, uint64_t now_ms)
 {
     if (log->read_only) {
         return UINT64_MAX;
@@ -433,19 +434,20 @@ uint64_t vxc_log_idle(struct vxc_log *log, uint64_t now_ms)
         log->idle_sequence = log->next_sequence;
         log->idle_since_ms = now_ms;
     }
-    if (log_segment_no_space(log)) {
-        log_issue(log); /* retries once the delay has passed */
+    if (log_segment_is_out_of_space(log)) {
+        log_submit_waiting_units(log); /* retries once the delay has passed */
         return LOG_SPACE_RETRY_MS;
     }
-    if (log->content_sequence <= log->marked_sequence ||
+    if (log->content_sequence <= log->recorded_durable_sequence ||
         log->content_sequence == log->omitted_sequence) {
         return UINT64_MAX;
     }
     if (now_ms - log->idle_since_ms < VXC_LOG_MARKER_IDLE_MS) {
         return VXC_LOG_MARKER_IDLE_MS - (now_ms - log->idle_since_ms);
     }
-    log_write_marker(log);
-    return log->content_sequence <= log->marked_sequence ? UINT64_MAX : VXC_LOG_MARKER_IDLE_MS;
+    log_write_durability_marker(log);
+    return log->content_sequence <= log->recorded_durable_sequence ? UINT64_MAX
+                                                                   : VXC_LOG_MARKER_IDLE_MS;
 }
 
 /* ---- truncation ---- */
@@ -513,7 +515,7 @@ int vxc_log_truncate(struct vxc_log *log, uint64_t index, struct vxc_error *err)
                              ": it is already applied to the state",
                              log->path, index);
     }
-    rv = log_read_chain(log, index - 1, &prev_chain, err);
+    rv = log_read_record_crc(log, index - 1, &prev_chain, err);
     if (rv != 0) {
         return rv;
     }
@@ -521,7 +523,7 @@ int vxc_log_truncate(struct vxc_log *log, uint64_t index, struct vxc_error *err)
         truncate_unissued(log, index, prev_term, prev_chain);
         return 0;
     }
-    if (log_segment_is_full(log, VXC_LOG_UNIT_HEADER_SIZE) || !drain(log)) {
+    if (log_segment_is_full(log, VXC_LOG_UNIT_HEADER_SIZE) || !await_submitted_units(log)) {
         return vxc_error_set(err, VXC_ENOSPC, "%s: not enough disk space to truncate the Raft log",
                              log->path);
     }

@@ -40,7 +40,7 @@ static const uint8_t magic[8] = "VXCREST\n";
 
 /* ---- the record ---- */
 
-static bool has_token(const struct vxc_restore_entry *restore)
+static bool has_valid_token_offset(const struct vxc_restore_entry *restore)
 {
     return restore->entry.size >= sizeof restore->token &&
            restore->entry.size <= VXC_RESTORE_ENTRY_PAYLOAD_MAX &&
@@ -52,7 +52,7 @@ int vxc_restore_entry_encode(const struct vxc_restore_entry *restore, struct vxc
     uint8_t head[VXC_RESTORE_ENTRY_HEAD_SIZE] = {0};
     uint32_t crc;
 
-    if (!has_token(restore)) {
+    if (!has_valid_token_offset(restore)) {
         return VXC_EINVAL;
     }
     memcpy(head, magic, sizeof magic);
@@ -98,7 +98,8 @@ int vxc_restore_entry_decode(struct vxc_slice bytes, struct vxc_restore_entry *r
         .entry =
             vxc_slice(head + VXC_RESTORE_ENTRY_HEAD_SIZE, bytes.size - VXC_RESTORE_ENTRY_HEAD_SIZE),
     };
-    return has_token(restore) && restore->entry.size == vxc_load_u32(head + AT_ENTRY_SIZE)
+    return has_valid_token_offset(restore) &&
+                   restore->entry.size == vxc_load_u32(head + AT_ENTRY_SIZE)
                ? 0
                : VXC_ECORRUPT;
 }
@@ -179,7 +180,7 @@ static int read_file(int dir_fd, const char *name, uint8_t bytes[VXC_RESTORE_ENT
 
 /* ---- the token ---- */
 
-uint64_t vxc_restore_entry_token(uint64_t wall_us, uint64_t known_token)
+uint64_t vxc_restore_entry_first_token(uint64_t wall_us, uint64_t known_token)
 {
     const bool is_clock_usable = wall_us < VXC_FENCING_TOKEN_MAX - VXC_RESTORE_TOKENS_AHEAD;
 
@@ -190,7 +191,7 @@ uint64_t vxc_restore_entry_token(uint64_t wall_us, uint64_t known_token)
 
 /* The highest first token of this data directory and its siblings. Huge values are ignored, so that
  * a foreign file cannot exhaust this cluster's tokens. */
-static uint64_t highest_sibling_token(const char *data_dir)
+static uint64_t highest_token_in_sibling_dirs(const char *data_dir)
 {
     char *path = vxc_format("%s/..", data_dir);
     DIR *parent = path == NULL ? NULL : opendir(path);
@@ -240,16 +241,16 @@ static uint64_t now_us(const char *data_dir)
 int vxc_restore_entry_append(const char *data_dir, struct vxc_log *log,
                              struct vxc_restore_entry *restore, struct vxc_error *err)
 {
-    const uint64_t sibling_token = highest_sibling_token(data_dir);
+    const uint64_t sibling_token = highest_token_in_sibling_dirs(data_dir);
     const uint64_t own_token =
         restore->token > restore->known_token ? restore->token : restore->known_token;
     uint8_t entry[VXC_RESTORE_ENTRY_PAYLOAD_MAX];
     struct vxc_log_stats stats = {0};
     int rv;
 
-    vxc_check(has_token(restore));
-    restore->token = vxc_restore_entry_token(now_us(data_dir),
-                                             sibling_token > own_token ? sibling_token : own_token);
+    vxc_check(has_valid_token_offset(restore));
+    restore->token = vxc_restore_entry_first_token(
+        now_us(data_dir), sibling_token > own_token ? sibling_token : own_token);
     memcpy(entry, restore->entry.data, restore->entry.size);
     vxc_store_u64(entry + restore->token_offset, restore->token);
     rv = vxc_log_append(log, restore->index, restore->term, VXC_LOG_COMMAND,
@@ -269,8 +270,8 @@ int vxc_restore_entry_append(const char *data_dir, struct vxc_log *log,
 /* Whether the entry is still unknown to other nodes. An older release may have run here without
  * updating the file, but as primary it would have raised the vote's term, and as a follower it
  * would have received entries. An interrupted start may have removed the entry. */
-static bool is_untouched(const struct vxc_restore_entry *restore, const struct vxc_log *log,
-                         const struct vxc_vote *vote)
+static bool is_entry_unreplicated(const struct vxc_restore_entry *restore,
+                                  const struct vxc_log *log, const struct vxc_vote *vote)
 {
     const uint64_t last = vxc_log_last_index(log);
 
@@ -309,7 +310,7 @@ static int prepare_first_start(const char *data_dir, uint64_t node_id,
         rv = vxc_error_set(err, VXC_ENOMEM, "out of memory");
     } else if (vxc_vote_open(vote_path, 0, node_id, &file, &vote, NULL) == 0 &&
                vxc_log_open(log_path, &options, &log, NULL) == 0) {
-        if (is_untouched(restore, log, &vote)) {
+        if (is_entry_unreplicated(restore, log, &vote)) {
             rv = replace_entry(data_dir, log, restore, err);
         }
         vxc_log_close(log);
@@ -332,7 +333,7 @@ uint64_t vxc_restore_entry_pending_index(const char *data_dir)
                                                                                    : 0;
 }
 
-int vxc_restore_entry_start(const char *data_dir, uint64_t node_id, struct vxc_error *err)
+int vxc_restore_entry_on_node_start(const char *data_dir, uint64_t node_id, struct vxc_error *err)
 {
     uint8_t bytes[VXC_RESTORE_ENTRY_SIZE_MAX + 1];
     struct vxc_restore_entry restore;

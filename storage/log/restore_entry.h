@@ -51,7 +51,7 @@ int vxc_restore_entry_encode(const struct vxc_restore_entry *restore, struct vxc
 int vxc_restore_entry_decode(struct vxc_slice bytes, struct vxc_restore_entry *restore);
 
 /* The first token for a restore at `wall_us`, given the highest known token. */
-uint64_t vxc_restore_entry_token(uint64_t wall_us, uint64_t known_token);
+uint64_t vxc_restore_entry_first_token(uint64_t wall_us, uint64_t known_token);
 
 /* Chooses the token and durably appends the entry, with the token at token_offset, to the log,
  * which must end just before it. Sets restore->token. VXC_ENOSPC, VXC_ENOMEM. */
@@ -67,6 +67,6 @@ uint64_t vxc_restore_entry_pending_index(const char *data_dir);
 
 /* Called on each start. On the first start after a restore, chooses the token again; otherwise does
  * nothing. */
-int vxc_restore_entry_start(const char *data_dir, uint64_t node_id, struct vxc_error *err);
+int vxc_restore_entry_on_node_start(const char *data_dir, uint64_t node_id, struct vxc_error *err);
 
 #endif

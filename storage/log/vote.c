@@ -32,7 +32,7 @@ enum {
 
 static const uint8_t MAGIC[8] = "VXCVOTE\n";
 
-struct record {
+struct vote_record {
     uint64_t node_id;
     uint64_t cluster_id_lo, cluster_id_hi;
     uint64_t sequence;
@@ -40,11 +40,11 @@ struct record {
 };
 
 struct vxc_vote_file {
-    struct vxc_pair pair;
-    struct record record; /* as last stored */
+    struct vxc_file_pair pair;
+    struct vote_record record; /* as last stored */
 };
 
-static void record_encode(const struct record *r, uint8_t out[VOTE_SIZE])
+static void record_encode(const struct vote_record *r, uint8_t out[VOTE_SIZE])
 {
     memset(out, 0, VOTE_SIZE);
     memcpy(out + AT_MAGIC, MAGIC, sizeof MAGIC);
@@ -58,7 +58,7 @@ static void record_encode(const struct record *r, uint8_t out[VOTE_SIZE])
     vxc_store_u32(out + AT_CRC, vxc_crc32(0, out + AT_VERSION, VOTE_SIZE - AT_VERSION));
 }
 
-static int record_decode(const uint8_t *bytes, uint64_t size, struct record *r,
+static int record_decode(const uint8_t *bytes, uint64_t size, struct vote_record *r,
                          struct vxc_error *err)
 {
     if (size != VOTE_SIZE) {
@@ -89,7 +89,7 @@ static int record_decode(const uint8_t *bytes, uint64_t size, struct record *r,
 int vxc_vote_decode(const void *bytes, uint64_t size, struct vxc_vote *vote, uint64_t *sequence,
                     uint64_t *node_id, struct vxc_error *err)
 {
-    struct record r;
+    struct vote_record r;
     int rv = record_decode(bytes, size, &r, err);
 
     if (rv != 0) {
@@ -103,11 +103,11 @@ int vxc_vote_decode(const void *bytes, uint64_t size, struct vxc_vote *vote, uin
 
 /* Validates one copy. Another node's copy fails the open (VXC_EFOREIGN), because a repair must
  * never change the owner. */
-static int check_copy(void *data, const void *bytes, size_t size, uint64_t *sequence,
-                      struct vxc_error *err)
+static int validate_vote_file(void *data, const void *bytes, size_t size, uint64_t *sequence,
+                              struct vxc_error *err)
 {
     const uint64_t *node_id = data;
-    struct record r;
+    struct vote_record r;
     int rv = record_decode(bytes, size, &r, err);
 
     if (rv != 0) {
@@ -138,12 +138,12 @@ int vxc_vote_open(const char *path, int create, uint64_t node_id, struct vxc_vot
         (void)vxc_error_set(err, rv, "%s: %s", path, strerror(errno));
         goto free_file;
     }
-    rv = vxc_pair_open(&f->pair, dir_fd, "vote", bytes, sizeof bytes, false, check_copy, &node_id,
-                       err);
+    rv = vxc_file_pair_open(&f->pair, dir_fd, "vote", bytes, sizeof bytes, false,
+                            validate_vote_file, &node_id, err);
     if (rv == VXC_ENOTFOUND && create) {
-        f->record = (struct record){.node_id = node_id, .sequence = 1};
+        f->record = (struct vote_record){.node_id = node_id, .sequence = 1};
         record_encode(&f->record, bytes);
-        rv = vxc_pair_create(&f->pair, dir_fd, "vote", bytes, sizeof bytes, err);
+        rv = vxc_file_pair_create(&f->pair, dir_fd, "vote", bytes, sizeof bytes, err);
     } else if (rv == VXC_ENOTFOUND) {
         (void)vxc_error_set(err, rv, "vote-a and vote-b are missing");
     }
@@ -163,7 +163,7 @@ free_file:
     return rv;
 }
 
-static int store_record(struct vxc_vote_file *file, struct record record)
+static int store_record(struct vxc_vote_file *file, struct vote_record record)
 {
     uint8_t bytes[VOTE_SIZE];
     int rv;
@@ -171,18 +171,18 @@ static int store_record(struct vxc_vote_file *file, struct record record)
     /* A failed store also uses up its sequence number, because it may leave a copy on disk. */
     record.sequence = ++file->record.sequence;
     record_encode(&record, bytes);
-    rv = vxc_pair_store(&file->pair, bytes);
+    rv = vxc_file_pair_store(&file->pair, bytes);
     if (rv == 0) {
         file->record = record;
     }
     return rv;
 }
 
-int vxc_vote_bind(struct vxc_vote_file *file, uint64_t cluster_id_lo, uint64_t cluster_id_hi,
-                  struct vxc_error *err)
+int vxc_vote_bind_cluster_id(struct vxc_vote_file *file, uint64_t cluster_id_lo,
+                             uint64_t cluster_id_hi, struct vxc_error *err)
 {
-    struct record record = file->record;
-    const struct record *r = &file->record;
+    struct vote_record record = file->record;
+    const struct vote_record *r = &file->record;
     int rv;
 
     if (r->cluster_id_lo == cluster_id_lo && r->cluster_id_hi == cluster_id_hi) {
@@ -217,7 +217,7 @@ void vxc_vote_cluster_id(const struct vxc_vote_file *file, uint64_t *cluster_id_
 
 int vxc_vote_store(struct vxc_vote_file *file, const struct vxc_vote *vote)
 {
-    struct record record = file->record;
+    struct vote_record record = file->record;
 
     /* The term never decreases, and a vote never changes within a term. */
     vxc_check(vote->term >= file->record.vote.term);
@@ -230,7 +230,7 @@ int vxc_vote_store(struct vxc_vote_file *file, const struct vxc_vote *vote)
 void vxc_vote_close(struct vxc_vote_file *file)
 {
     if (file != NULL) {
-        vxc_pair_close(&file->pair);
+        vxc_file_pair_close(&file->pair);
         vxc_free(file);
     }
 }

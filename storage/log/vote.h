@@ -33,10 +33,10 @@ int vxc_vote_store(struct vxc_vote_file *file, const struct vxc_vote *vote);
 
 /* Durably binds the vote to a cluster id. The first call stores the id, and later ones compare it
  * (VXC_EFOREIGN). VXC_ENOSPC: not bound yet. */
-int vxc_vote_bind(struct vxc_vote_file *file, uint64_t cluster_id_lo, uint64_t cluster_id_hi,
-                  struct vxc_error *err);
+int vxc_vote_bind_cluster_id(struct vxc_vote_file *file, uint64_t cluster_id_lo,
+                             uint64_t cluster_id_hi, struct vxc_error *err);
 
-/* The cluster id set by vxc_vote_bind(); 0, 0 = not bound yet. */
+/* The cluster id set by vxc_vote_bind_cluster_id(); 0, 0 = not bound yet. */
 void vxc_vote_cluster_id(const struct vxc_vote_file *file, uint64_t *cluster_id_lo,
                          uint64_t *cluster_id_hi);
 

@@ -49,7 +49,8 @@ static const char *parent_of(const struct vxc_atomic_file *a, char copy[PATH_MAX
 
 /* ---- opening ---- */
 
-static int set_names(struct vxc_atomic_file *a, const char *target, struct vxc_error *err)
+static int set_target_and_temp_paths(struct vxc_atomic_file *a, const char *target,
+                                     struct vxc_error *err)
 {
     a->target = vxc_strdup(target);
     a->part = vxc_format("%s" VXC_ATOMIC_FILE_SUFFIX, target);
@@ -57,13 +58,13 @@ static int set_names(struct vxc_atomic_file *a, const char *target, struct vxc_e
                                                 : 0;
 }
 
-static int fail_locked(const struct vxc_atomic_file *a, struct vxc_error *err)
+static int locked_by_other_writer_error(const struct vxc_atomic_file *a, struct vxc_error *err)
 {
     return vxc_error_set(err, VXC_ELOCKED, "%s: another snapshot save is writing this file",
                          a->part);
 }
 
-static int open_named(struct vxc_atomic_file *a, struct vxc_error *err)
+static int open_named_temp_file(struct vxc_atomic_file *a, struct vxc_error *err)
 {
     a->fd = vxc_fork_safe_open(AT_FDCWD, a->part, O_RDWR | O_CREAT | O_NOFOLLOW);
     if (a->fd < 0) {
@@ -72,7 +73,7 @@ static int open_named(struct vxc_atomic_file *a, struct vxc_error *err)
     if (flock(a->fd, LOCK_EX | LOCK_NB) != 0 || !is_at_path(a->fd, a->part)) {
         (void)close(a->fd); /* another save owns it, so leave it intact */
         a->fd = -1;
-        return fail_locked(a, err);
+        return locked_by_other_writer_error(a, err);
     }
     a->named = true;
     return vxc_disk_truncate_to_zero(a->fd) == 0 ? 0 : io_error(err, "empty", a->part);
@@ -86,11 +87,11 @@ int vxc_atomic_file_open(struct vxc_atomic_file *a, const char *path, struct vxc
     if (stat(path, &status) == 0 && !S_ISREG(status.st_mode)) {
         return vxc_error_set(err, VXC_EINVAL, "%s: exists and is not a regular file", path);
     }
-    return set_names(a, path, err) != 0 ? VXC_ENOMEM : open_named(a, err);
+    return set_target_and_temp_paths(a, path, err) != 0 ? VXC_ENOMEM : open_named_temp_file(a, err);
 }
 
 /* Removes a leftover PATH.part, unless another save holds its lock. */
-static int remove_stale_part(const struct vxc_atomic_file *a, struct vxc_error *err)
+static int remove_stale_temp_file(const struct vxc_atomic_file *a, struct vxc_error *err)
 {
     const int fd = open(a->part, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     int rv;
@@ -99,7 +100,7 @@ static int remove_stale_part(const struct vxc_atomic_file *a, struct vxc_error *
         return errno == ENOENT ? 0 : io_error(err, "open", a->part);
     }
     if (flock(fd, LOCK_EX | LOCK_NB) != 0 || !is_at_path(fd, a->part)) {
-        rv = fail_locked(a, err);
+        rv = locked_by_other_writer_error(a, err);
     } else {
         rv = unlink(a->part) == 0 ? 0 : io_error(err, "remove", a->part);
     }
@@ -110,7 +111,7 @@ static int remove_stale_part(const struct vxc_atomic_file *a, struct vxc_error *
 static int open_in_temporary_directory(struct vxc_atomic_file *a, struct vxc_error *err)
 {
     a->in_place = true;
-    a->fd = vxc_unnamed_open_temporary();
+    a->fd = vxc_unnamed_file_open_in_tmpdir();
     return a->fd < 0 ? io_error(err, "create a temporary file", display_name(a)) : 0;
 }
 
@@ -122,7 +123,7 @@ int vxc_atomic_file_open_destination(struct vxc_atomic_file *a, const char *path
     int rv = vxc_destination_resolve(path, &destination, err);
 
     *a = (struct vxc_atomic_file){.path = path, .fd = -1};
-    rv = rv != 0 ? rv : set_names(a, destination.path, err);
+    rv = rv != 0 ? rv : set_target_and_temp_paths(a, destination.path, err);
     if (rv != 0) {
         return rv;
     }
@@ -135,14 +136,15 @@ int vxc_atomic_file_open_destination(struct vxc_atomic_file *a, const char *path
             err, VXC_EINVAL,
             "%s: is a pipe, a device or an open file descriptor; specify a regular file", path);
     }
-    a->fd = vxc_unnamed_open(parent_of(a, parent));
+    a->fd = vxc_unnamed_file_open(parent_of(a, parent));
     if (a->fd < 0) {
-        return errno == EOPNOTSUPP ? open_named(a, err) : io_error(err, "create", a->target);
+        return errno == EOPNOTSUPP ? open_named_temp_file(a, err)
+                                   : io_error(err, "create", a->target);
     }
     (void)vxc_close_on_fork(a->fd);
     /* keeps other writers away once it is linked as PATH.part */
     (void)flock(a->fd, LOCK_EX | LOCK_NB);
-    return remove_stale_part(a, err);
+    return remove_stale_temp_file(a, err);
 }
 
 /* ---- writing ---- */
@@ -156,10 +158,10 @@ int vxc_atomic_file_write(struct vxc_atomic_file *a, const void *bytes, size_t s
     if (vxc_disk_write(a->fd, end, bytes, size) != 0) {
         return io_error(err, "write", display_name(a));
     }
-    if (vxc_disk_trickle(&a->trickle, a->fd, end + size) != 0) {
+    if (vxc_disk_trickle_writeback(&a->trickle, a->fd, end + size) != 0) {
         return io_error(err, "flush", display_name(a));
     }
-    vxc_disk_drop_behind(a->fd, end, end + size);
+    vxc_disk_drop_cache_behind(a->fd, end, end + size);
     return 0;
 }
 
@@ -174,7 +176,7 @@ int vxc_atomic_file_flush(struct vxc_atomic_file *a, struct vxc_error *err)
  * intact. */
 static bool overwrite(int from, int to)
 {
-    struct vxc_disk_trickle trickle = {0};
+    struct vxc_disk_writeback_progress trickle = {0};
     struct stat status;
     off_t at = 0;
 
@@ -185,7 +187,7 @@ static bool overwrite(int from, int to)
     while (at < status.st_size) {
         errno = EIO; /* reported if the source ends early */
         if ((sendfile(to, from, &at, COPY_BYTES) <= 0 && errno != EINTR) ||
-            vxc_disk_trickle(&trickle, to, (uint64_t)at) != 0) {
+            vxc_disk_trickle_writeback(&trickle, to, (uint64_t)at) != 0) {
             return false;
         }
     }
@@ -204,17 +206,18 @@ static int publish_in_place(struct vxc_atomic_file *a, struct vxc_error *err)
 }
 
 /* Links an unnamed file as PATH.part, because a link cannot replace the target directly. */
-static int link_part(struct vxc_atomic_file *a, struct vxc_error *err)
+static int link_temp_file(struct vxc_atomic_file *a, struct vxc_error *err)
 {
-    if (vxc_unnamed_link(a->fd, AT_FDCWD, a->part) != 0) {
-        return errno == EEXIST ? fail_locked(a, err) : io_error(err, "create", a->part);
+    if (vxc_unnamed_file_link(a->fd, AT_FDCWD, a->part) != 0) {
+        return errno == EEXIST ? locked_by_other_writer_error(a, err)
+                               : io_error(err, "create", a->part);
     }
     a->named = true;
     return 0;
 }
 
-static int rename_part(struct vxc_atomic_file *a, int directory_fd, const char *parent,
-                       struct vxc_error *err)
+static int rename_temp_file_to_target(struct vxc_atomic_file *a, int directory_fd,
+                                      const char *parent, struct vxc_error *err)
 {
     if (rename(a->part, a->target) != 0) {
         return errno == EBUSY ? publish_in_place(a, err) : io_error(err, "rename", a->part);
@@ -239,8 +242,8 @@ int vxc_atomic_file_publish(struct vxc_atomic_file *a, struct vxc_error *err)
     if (vxc_disk_open_directory(parent, false, &directory_fd) != 0) {
         return io_error(err, "open", parent);
     }
-    rv = a->named ? 0 : link_part(a, err);
-    rv = rv != 0 ? rv : rename_part(a, directory_fd, parent, err);
+    rv = a->named ? 0 : link_temp_file(a, err);
+    rv = rv != 0 ? rv : rename_temp_file_to_target(a, directory_fd, parent, err);
     (void)close(directory_fd);
     return rv;
 }

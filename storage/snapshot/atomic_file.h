@@ -29,7 +29,7 @@ struct vxc_atomic_file {
     bool named;       /* `part` exists by name, and we must remove it */
     bool in_place;    /* the temporary file is in $TMPDIR, and is copied over the target */
     uint64_t size;
-    struct vxc_disk_trickle trickle;
+    struct vxc_disk_writeback_progress trickle;
 };
 
 /* Creates and locks the temporary file, truncating a stale one. Call vxc_atomic_file_close() even

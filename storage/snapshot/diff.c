@@ -2,7 +2,7 @@
 #include "storage/snapshot/internal.h"
 
 /* A cursor over one state's rows. Keys are compared without their first `skip` bytes. */
-struct side {
+struct row_cursor {
     struct vxc_store_cursor *cursor;
     size_t skip;
     bool exists;
@@ -10,7 +10,7 @@ struct side {
     struct vxc_slice body;
 };
 
-static int advance_side(struct side *side, struct vxc_error *err)
+static int advance_row_cursor(struct row_cursor *side, struct vxc_error *err)
 {
     struct vxc_slice key;
     int rv;
@@ -27,30 +27,30 @@ static int advance_side(struct side *side, struct vxc_error *err)
 }
 
 /* Positions the cursor at the first row with `prefix`. A NULL prefix means no rows. */
-static int open_side(struct side *side, struct vxc_store *store, enum vxc_database db,
-                     const struct vxc_row_key *prefix, struct vxc_error *err)
+static int open_row_cursor(struct row_cursor *side, struct vxc_store *store, enum vxc_database db,
+                           const struct vxc_row_key *prefix, struct vxc_error *err)
 {
     int rv;
 
-    *side = (struct side){0};
+    *side = (struct row_cursor){0};
     if (prefix == NULL) {
         return 0;
     }
     side->skip = prefix->size;
     rv = vxc_store_cursor_open(store, db, vxc_row_key_slice(prefix), vxc_slice(NULL, 0),
                                &side->cursor, err);
-    return rv != 0 ? rv : advance_side(side, err);
+    return rv != 0 ? rv : advance_row_cursor(side, err);
 }
 
-static void close_side(struct side *side)
+static void close_row_cursor(struct row_cursor *side)
 {
     if (side->cursor != NULL) {
         vxc_store_cursor_close(side->cursor);
     }
 }
 
-static int compare_rows(struct side *before, struct side *after, struct vxc_snapshot_difference *d,
-                        struct vxc_error *err)
+static int compare_rows(struct row_cursor *before, struct row_cursor *after,
+                        struct vxc_snapshot_difference *d, struct vxc_error *err)
 {
     int rv = 0;
 
@@ -60,42 +60,44 @@ static int compare_rows(struct side *before, struct side *after, struct vxc_snap
                                      : vxc_slice_compare(before->key, after->key);
         if (order < 0) {
             d->removed++;
-            rv = advance_side(before, err);
+            rv = advance_row_cursor(before, err);
         } else if (order > 0) {
             d->added++;
-            rv = advance_side(after, err);
+            rv = advance_row_cursor(after, err);
         } else {
             d->changed += vxc_slice_equal(before->body, after->body) ? 0 : 1;
-            rv = advance_side(before, err);
-            rv = rv != 0 ? rv : advance_side(after, err);
+            rv = advance_row_cursor(before, err);
+            rv = rv != 0 ? rv : advance_row_cursor(after, err);
         }
     }
     return rv;
 }
 
-struct diff {
+struct diff_context {
     struct vxc_store *before;
     struct vxc_store *after;
     void *data;
     void (*on_difference)(void *data, const struct vxc_snapshot_difference *);
 };
 
-static int compare(const struct diff *diff, struct vxc_snapshot_difference *d,
-                   const struct vxc_row_key *before_prefix, const struct vxc_row_key *after_prefix,
-                   struct vxc_error *err)
+static int compare_rows_with_prefix(const struct diff_context *diff,
+                                    struct vxc_snapshot_difference *d,
+                                    const struct vxc_row_key *before_prefix,
+                                    const struct vxc_row_key *after_prefix, struct vxc_error *err)
 {
-    struct side before = {0};
-    struct side after = {0};
-    int rv = open_side(&before, diff->before, d->db, before_prefix, err);
+    struct row_cursor before = {0};
+    struct row_cursor after = {0};
+    int rv = open_row_cursor(&before, diff->before, d->db, before_prefix, err);
 
-    rv = rv != 0 ? rv : open_side(&after, diff->after, d->db, after_prefix, err);
+    rv = rv != 0 ? rv : open_row_cursor(&after, diff->after, d->db, after_prefix, err);
     rv = rv != 0 ? rv : compare_rows(&before, &after, d, err);
-    close_side(&before);
-    close_side(&after);
+    close_row_cursor(&before);
+    close_row_cursor(&after);
     return rv;
 }
 
-static void report(const struct diff *diff, const struct vxc_snapshot_difference *d)
+static void report_if_different(const struct diff_context *diff,
+                                const struct vxc_snapshot_difference *d)
 {
     bool is_added_or_removed = vxc_database_has_objects(d->db) &&
                                (d->before_header.data == NULL || d->after_header.data == NULL);
@@ -107,14 +109,14 @@ static void report(const struct diff *diff, const struct vxc_snapshot_difference
 
 /* ---- objects ---- */
 
-struct object {
+struct object_cursor {
     bool exists;
     uint64_t id;
     struct vxc_slice header;
 };
 
 static int next_object(struct vxc_store *store, enum vxc_database db, uint64_t from,
-                       struct object *object, struct vxc_error *err)
+                       struct object_cursor *object, struct vxc_error *err)
 {
     int rv = vxc_snapshot_next_object(store, db, from, &object->id, &object->header, err);
 
@@ -122,8 +124,8 @@ static int next_object(struct vxc_store *store, enum vxc_database db, uint64_t f
     return rv == VXC_ENOTFOUND ? 0 : rv;
 }
 
-static int advance_object(struct vxc_store *store, enum vxc_database db, struct object *object,
-                          struct vxc_error *err)
+static int advance_object(struct vxc_store *store, enum vxc_database db,
+                          struct object_cursor *object, struct vxc_error *err)
 {
     if (object->id == UINT64_MAX) {
         object->exists = false;
@@ -132,17 +134,18 @@ static int advance_object(struct vxc_store *store, enum vxc_database db, struct 
     return next_object(store, db, object->id + 1, object, err);
 }
 
-static const struct vxc_row_key *prefix_of(const struct object *object, struct vxc_row_key *key)
+static const struct vxc_row_key *element_key_prefix(const struct object_cursor *object,
+                                                    struct vxc_row_key *key)
 {
     vxc_row_key_begin(key);
-    vxc_row_key_u64(key, object->id);
+    vxc_row_key_append_u64(key, object->id);
     /* the object's generation, which starts its header */
-    vxc_row_key_u64(key, vxc_load_u64(object->header.data));
+    vxc_row_key_append_u64(key, vxc_load_u64(object->header.data));
     return key;
 }
 
-static int compare_object(const struct diff *diff, enum vxc_database db,
-                          const struct object *before, const struct object *after,
+static int compare_object(const struct diff_context *diff, enum vxc_database db,
+                          const struct object_cursor *before, const struct object_cursor *after,
                           struct vxc_error *err)
 {
     struct vxc_snapshot_difference d = {.db = db};
@@ -153,24 +156,25 @@ static int compare_object(const struct diff *diff, enum vxc_database db,
     if (before != NULL) {
         d.object_id = before->id;
         d.before_header = before->header;
-        prefixes[0] = prefix_of(before, &keys[0]);
+        prefixes[0] = element_key_prefix(before, &keys[0]);
     }
     if (after != NULL) {
         d.object_id = after->id;
         d.after_header = after->header;
-        prefixes[1] = prefix_of(after, &keys[1]);
+        prefixes[1] = element_key_prefix(after, &keys[1]);
     }
-    rv = compare(diff, &d, prefixes[0], prefixes[1], err);
+    rv = compare_rows_with_prefix(diff, &d, prefixes[0], prefixes[1], err);
     if (rv == 0) {
-        report(diff, &d);
+        report_if_different(diff, &d);
     }
     return rv;
 }
 
-static int compare_objects(const struct diff *diff, enum vxc_database db, struct vxc_error *err)
+static int compare_objects(const struct diff_context *diff, enum vxc_database db,
+                           struct vxc_error *err)
 {
-    struct object before = {0};
-    struct object after = {0};
+    struct object_cursor before = {0};
+    struct object_cursor after = {0};
     int rv = next_object(diff->before, db, 0, &before, err);
 
     rv = rv != 0 ? rv : next_object(diff->after, db, 0, &after, err);
@@ -189,16 +193,17 @@ static int compare_objects(const struct diff *diff, enum vxc_database db, struct
     return rv;
 }
 
-static int compare_database(const struct diff *diff, enum vxc_database db, struct vxc_error *err)
+static int compare_database(const struct diff_context *diff, enum vxc_database db,
+                            struct vxc_error *err)
 {
     struct vxc_snapshot_difference d = {.db = db};
     struct vxc_row_key all;
     int rv;
 
     vxc_row_key_begin(&all);
-    rv = compare(diff, &d, &all, &all, err);
+    rv = compare_rows_with_prefix(diff, &d, &all, &all, err);
     if (rv == 0) {
-        report(diff, &d);
+        report_if_different(diff, &d);
     }
     return rv;
 }
@@ -207,7 +212,7 @@ int vxc_snapshot_diff(struct vxc_store *before, struct vxc_store *after, void *d
                       void (*on_difference)(void *data, const struct vxc_snapshot_difference *),
                       struct vxc_error *err)
 {
-    const struct diff diff = {before, after, data, on_difference};
+    const struct diff_context diff = {before, after, data, on_difference};
     int rv = 0;
 
     for (int i = 0; rv == 0 && i < VXC_DB_COUNT; i++) {

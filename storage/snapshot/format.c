@@ -47,7 +47,7 @@ enum {
     TRAILER_SIZE_MIN = VXC_SNAPSHOT_TRAILER_HEAD_SIZE + TRAILER_TAIL_SIZE,
 };
 
-static int corrupt(struct vxc_error *err, uint64_t offset, const char *what)
+static int corruption_error(struct vxc_error *err, uint64_t offset, const char *what)
 {
     return vxc_error_set(err, VXC_ECORRUPT, "offset %" PRIu64 ": %s", offset, what);
 }
@@ -128,7 +128,7 @@ int vxc_snapshot_chunk_decompress(enum vxc_snapshot_codec compression,
                       uncompress(raw, &size, stored, chunk->stored_size) == Z_OK &&
                       size == chunk->raw_size;
     }
-    return is_complete ? 0 : corrupt(err, offset, "cannot decompress the chunk");
+    return is_complete ? 0 : corruption_error(err, offset, "cannot decompress the chunk");
 }
 
 /* ---- header ---- */
@@ -170,11 +170,11 @@ int vxc_snapshot_header_encode(const struct vxc_snapshot_metadata *info, struct 
 int vxc_snapshot_header_size(const uint8_t *prefix, uint32_t *size, struct vxc_error *err)
 {
     if (memcmp(prefix, MAGIC, sizeof MAGIC) != 0) {
-        return corrupt(err, 0, "not a snapshot file");
+        return corruption_error(err, 0, "not a snapshot file");
     }
     *size = vxc_load_u32(prefix + AT_SIZE);
     if (*size < VXC_SNAPSHOT_PREFIX_SIZE + 2 || *size > VXC_SNAPSHOT_HEADER_SIZE_LIMIT) {
-        return corrupt(err, AT_SIZE, "invalid header size");
+        return corruption_error(err, AT_SIZE, "invalid header size");
     }
     return 0;
 }
@@ -183,15 +183,15 @@ static int check_header(const struct vxc_snapshot_metadata *info, const uint8_t 
                         uint32_t size, struct vxc_error *err)
 {
     if (bytes[AT_COMPRESSION] >= VXC_SNAPSHOT_CODEC_COUNT) {
-        return corrupt(err, AT_COMPRESSION, "unknown compression method");
+        return corruption_error(err, AT_COMPRESSION, "unknown compression method");
     }
     if (info->chunk_size < VXC_SNAPSHOT_CHUNK_SIZE_MIN ||
         info->chunk_size > VXC_SNAPSHOT_CHUNK_SIZE_MAX) {
-        return corrupt(err, AT_CHUNK_SIZE, "invalid chunk size");
+        return corruption_error(err, AT_CHUNK_SIZE, "invalid chunk size");
     }
     if (info->configuration_size > VXC_SNAPSHOT_CONFIGURATION_MAX ||
         info->configuration_size != size - AT_CONFIGURATION) {
-        return corrupt(err, AT_CONFIGURATION_SIZE, "invalid Raft configuration size");
+        return corruption_error(err, AT_CONFIGURATION_SIZE, "invalid Raft configuration size");
     }
     return 0;
 }
@@ -202,7 +202,7 @@ int vxc_snapshot_header_decode(const uint8_t *bytes, uint32_t size,
     int rv;
 
     if (vxc_load_u32(bytes + AT_CRC) != vxc_crc32(0, bytes + AT_SIZE, size - AT_SIZE)) {
-        return corrupt(err, AT_CRC, "checksum mismatch in the header");
+        return corruption_error(err, AT_CRC, "checksum mismatch in the header");
     }
     if (vxc_load_u16(bytes + AT_VERSION) > VXC_SNAPSHOT_VERSION) {
         return vxc_error_set(
@@ -211,7 +211,7 @@ int vxc_snapshot_header_decode(const uint8_t *bytes, uint32_t size,
             vxc_load_u16(bytes + AT_VERSION), VXC_SNAPSHOT_VERSION);
     }
     if (size < AT_CONFIGURATION || vxc_load_u16(bytes + AT_VERSION) == 0) {
-        return corrupt(err, AT_SIZE, "invalid header");
+        return corruption_error(err, AT_SIZE, "invalid header");
     }
     info->version = vxc_load_u16(bytes + AT_VERSION);
     info->chunk_size = vxc_load_u32(bytes + AT_CHUNK_SIZE);
@@ -245,7 +245,7 @@ int vxc_snapshot_section_of(const uint8_t *bytes, uint64_t offset,
     } else if (memcmp(bytes, TRAILER_MAGIC, sizeof TRAILER_MAGIC) == 0) {
         *section = VXC_SNAPSHOT_SECTION_TRAILER;
     } else {
-        return corrupt(err, offset, "expected a chunk or the trailer");
+        return corruption_error(err, offset, "expected a chunk or the trailer");
     }
     return 0;
 }
@@ -281,18 +281,18 @@ int vxc_snapshot_chunk_decode(const uint8_t head[VXC_SNAPSHOT_CHUNK_HEAD_SIZE], 
     chunk->stored_size = vxc_load_u32(head + CHUNK_STORED);
     chunk->is_compressed = (flags & CHUNK_FLAG_COMPRESSED) != 0;
     if (chunk->number != number) {
-        return corrupt(err, offset + CHUNK_NUMBER, "chunk out of order");
+        return corruption_error(err, offset + CHUNK_NUMBER, "chunk out of order");
     }
     if (chunk->raw_size == 0 || chunk->raw_size > info->chunk_size) {
-        return corrupt(err, offset + CHUNK_RAW, "invalid chunk size");
+        return corruption_error(err, offset + CHUNK_RAW, "invalid chunk size");
     }
     if (chunk->stored_size == 0 || (chunk->is_compressed ? chunk->stored_size >= chunk->raw_size
                                                          : chunk->stored_size != chunk->raw_size)) {
-        return corrupt(err, offset + CHUNK_STORED, "invalid chunk size");
+        return corruption_error(err, offset + CHUNK_STORED, "invalid chunk size");
     }
     if (flags > CHUNK_FLAG_COMPRESSED ||
         (chunk->is_compressed && info->compression == VXC_SNAPSHOT_CODEC_PLAIN)) {
-        return corrupt(err, offset + CHUNK_FLAGS, "unknown chunk flags");
+        return corruption_error(err, offset + CHUNK_FLAGS, "unknown chunk flags");
     }
     return 0;
 }
@@ -303,7 +303,7 @@ int vxc_snapshot_chunk_check(const struct vxc_snapshot_chunk *chunk,
 {
     return chunk->crc == chunk_crc(head, stored, chunk->stored_size)
                ? 0
-               : corrupt(err, offset, "checksum mismatch in a chunk");
+               : corruption_error(err, offset, "checksum mismatch in a chunk");
 }
 
 /* ---- trailer ---- */
@@ -340,8 +340,8 @@ static uint32_t trailer_crc(const uint8_t *bytes, size_t size)
     return vxc_crc32(0, bytes + TRAILER_SIZE, size - TRAILER_SIZE - 4);
 }
 
-int vxc_snapshot_trailer_seal(const uint8_t sha256[VXC_SNAPSHOT_SHA256_SIZE],
-                              struct vxc_buffer *out)
+int vxc_snapshot_trailer_append_checksums(const uint8_t sha256[VXC_SNAPSHOT_SHA256_SIZE],
+                                          struct vxc_buffer *out)
 {
     if (vxc_buffer_reserve(out, TRAILER_TAIL_SIZE) != 0) {
         return VXC_ENOMEM;
@@ -356,7 +356,7 @@ int vxc_snapshot_trailer_size(const uint8_t *head, uint64_t offset, uint32_t *si
 {
     *size = vxc_load_u32(head + TRAILER_SIZE);
     if (*size < TRAILER_SIZE_MIN || *size > VXC_SNAPSHOT_TRAILER_SIZE_MAX) {
-        return corrupt(err, offset + TRAILER_SIZE, "invalid trailer size");
+        return corruption_error(err, offset + TRAILER_SIZE, "invalid trailer size");
     }
     return 0;
 }
@@ -392,21 +392,21 @@ int vxc_snapshot_trailer_decode(const uint8_t *bytes, uint32_t size, uint64_t of
     struct vxc_reader reader;
 
     if (vxc_load_u32(bytes + size - 4) != trailer_crc(bytes, size)) {
-        return corrupt(err, offset, "checksum mismatch in the trailer");
+        return corruption_error(err, offset, "checksum mismatch in the trailer");
     }
     if (vxc_load_u32(bytes + TRAILER_DATABASES + 4) != 0) {
-        return corrupt(err, offset + TRAILER_DATABASES + 4, "unknown trailer flags");
+        return corruption_error(err, offset + TRAILER_DATABASES + 4, "unknown trailer flags");
     }
     if (vxc_load_u64(bytes + TRAILER_CHUNKS) != info->chunks ||
         vxc_load_u64(bytes + TRAILER_RAW) != info->raw_bytes ||
         vxc_load_u64(bytes + TRAILER_AT) != offset) {
-        return corrupt(err, offset + TRAILER_CHUNKS, "wrong chunk count in the trailer");
+        return corruption_error(err, offset + TRAILER_CHUNKS, "wrong chunk count in the trailer");
     }
     reader = vxc_reader(vxc_slice(bytes + VXC_SNAPSHOT_TRAILER_HEAD_SIZE, size - TRAILER_SIZE_MIN));
     if (read_databases(&reader, vxc_load_u32(bytes + TRAILER_DATABASES), info) != 0 ||
         !vxc_reader_at_end(&reader)) {
-        return corrupt(err, offset + VXC_SNAPSHOT_TRAILER_HEAD_SIZE,
-                       "invalid database list in the trailer");
+        return corruption_error(err, offset + VXC_SNAPSHOT_TRAILER_HEAD_SIZE,
+                                "invalid database list in the trailer");
     }
     memcpy(info->sha256, bytes + size - TRAILER_TAIL_SIZE, VXC_SNAPSHOT_SHA256_SIZE);
     info->file_bytes = offset + size;
@@ -426,5 +426,5 @@ int vxc_snapshot_trailer_find(const uint8_t *bytes, uint32_t size, uint64_t offs
             return vxc_snapshot_trailer_decode(trailer, size - at, offset + at, info, err);
         }
     }
-    return corrupt(err, offset + size, "unexpected end of file: the trailer is missing");
+    return corruption_error(err, offset + size, "unexpected end of file: the trailer is missing");
 }

@@ -80,10 +80,10 @@ int vxc_snapshot_chunk_decompress(enum vxc_snapshot_codec compression,
 /* ---- trailer ---- */
 
 /* Writes the trailer to the empty buffer `out`, except for the SHA-256 and the CRC, which
- * vxc_snapshot_trailer_seal() appends. info->file_bytes is the trailer's offset. */
+ * vxc_snapshot_trailer_append_checksums() appends. info->file_bytes is the trailer's offset. */
 int vxc_snapshot_trailer_begin(const struct vxc_snapshot_metadata *info, struct vxc_buffer *out);
-int vxc_snapshot_trailer_seal(const uint8_t sha256[VXC_SNAPSHOT_SHA256_SIZE],
-                              struct vxc_buffer *out);
+int vxc_snapshot_trailer_append_checksums(const uint8_t sha256[VXC_SNAPSHOT_SHA256_SIZE],
+                                          struct vxc_buffer *out);
 
 /* Reads the trailer's size from its first VXC_SNAPSHOT_TRAILER_HEAD_SIZE bytes. */
 int vxc_snapshot_trailer_size(const uint8_t *head, uint64_t offset, uint32_t *size,

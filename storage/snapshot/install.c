@@ -33,7 +33,7 @@ static const uint8_t magic[8] = "VXCINST\n";
 
 /* ---- encoding of the intent ---- */
 
-int vxc_install_encode(const struct vxc_install *install, struct vxc_buffer *out)
+int vxc_install_intent_encode(const struct vxc_install_intent *install, struct vxc_buffer *out)
 {
     const struct vxc_slice configuration = install->base.configuration;
     uint8_t head[VXC_INSTALL_HEAD_SIZE] = {0};
@@ -60,27 +60,28 @@ int vxc_install_encode(const struct vxc_install *install, struct vxc_buffer *out
     return 0;
 }
 
-static int corrupt(struct vxc_error *err, const char *what)
+static int corruption_error(struct vxc_error *err, const char *what)
 {
     return vxc_error_set(err, VXC_ECORRUPT, "%s", what);
 }
 
-int vxc_install_decode(struct vxc_slice bytes, struct vxc_install *install, struct vxc_error *err)
+int vxc_install_intent_decode(struct vxc_slice bytes, struct vxc_install_intent *install,
+                              struct vxc_error *err)
 {
     const uint8_t *head = bytes.data;
 
     if (bytes.size < VXC_INSTALL_HEAD_SIZE || bytes.size > VXC_INSTALL_SIZE_MAX ||
         memcmp(head, magic, sizeof magic) != 0) {
-        return corrupt(err, "invalid file header");
+        return corruption_error(err, "invalid file header");
     }
     if (vxc_load_u32(head + AT_CRC) != vxc_crc32(0, head + AT_VERSION, bytes.size - AT_VERSION)) {
-        return corrupt(err, "checksum mismatch");
+        return corruption_error(err, "checksum mismatch");
     }
     if (vxc_load_u16(head + AT_VERSION) != VERSION) {
         return vxc_error_set(err, VXC_EVERSION, "format version %u was written by a newer release",
                              vxc_load_u16(head + AT_VERSION));
     }
-    *install = (struct vxc_install){
+    *install = (struct vxc_install_intent){
         .base = {.index = vxc_load_u64(head + AT_INDEX),
                  .term = vxc_load_u64(head + AT_TERM),
                  .configuration_index = vxc_load_u64(head + AT_CONFIGURATION_INDEX),
@@ -92,35 +93,35 @@ int vxc_install_decode(struct vxc_slice bytes, struct vxc_install *install, stru
     if (install->base.configuration.size != vxc_load_u32(head + AT_CONFIGURATION_SIZE) ||
         install->base.configuration.size == 0 || install->base.index == 0 ||
         install->base.term == 0 || install->base.configuration_index > install->base.index) {
-        return corrupt(err, "inconsistent contents");
+        return corruption_error(err, "inconsistent contents");
     }
     return 0;
 }
 
 /* ---- paths ---- */
 
-struct directories {
+struct install_directories {
     const char *data_dir;
     const struct vxc_install_observer *observer;
     int fd;       /* the data directory */
     int incoming; /* DATA/incoming; -1 = absent */
 };
 
-static void report_step(const struct directories *p, const char *name)
+static void report_step(const struct install_directories *p, const char *name)
 {
     if (p->observer != NULL) {
         p->observer->on_step(p->observer->data, name);
     }
 }
 
-static int io_error(const struct directories *p, struct vxc_error *err, const char *action,
+static int io_error(const struct install_directories *p, struct vxc_error *err, const char *action,
                     const char *name)
 {
     return vxc_error_set(err, vxc_error_from_errno(errno), "%s/%s: %s: %s", p->data_dir, name,
                          action, strerror(errno));
 }
 
-static int open_directories(struct directories *p, struct vxc_error *err)
+static int open_directories(struct install_directories *p, struct vxc_error *err)
 {
     p->incoming = -1;
     p->fd = open(p->data_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -132,7 +133,7 @@ static int open_directories(struct directories *p, struct vxc_error *err)
     return p->incoming < 0 && errno != ENOENT ? io_error(p, err, "open", "incoming") : 0;
 }
 
-static void close_directories(struct directories *p)
+static void close_directories(struct install_directories *p)
 {
     if (p->incoming >= 0) {
         (void)close(p->incoming);
@@ -147,14 +148,15 @@ static bool exists_in(int directory_fd, const char *name)
     return directory_fd >= 0 && faccessat(directory_fd, name, F_OK, 0) == 0;
 }
 
-static int flush_data_dir(const struct directories *p, struct vxc_error *err)
+static int flush_data_dir(const struct install_directories *p, struct vxc_error *err)
 {
     return vxc_disk_sync_directory(p->fd) == 0 ? 0 : io_error(p, err, "flush", "");
 }
 
 /* ---- the intent ---- */
 
-static int write_intent(const struct directories *p, struct vxc_slice bytes, struct vxc_error *err)
+static int write_intent(const struct install_directories *p, struct vxc_slice bytes,
+                        struct vxc_error *err)
 {
     int fd = openat(p->fd, "install.part", O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     int rv = 0;
@@ -184,7 +186,7 @@ static int write_intent(const struct directories *p, struct vxc_slice bytes, str
     return rv;
 }
 
-bool vxc_install_keeps_log(const struct vxc_log *log, const struct vxc_log_base *base)
+bool vxc_install_can_keep_log(const struct vxc_log *log, const struct vxc_log_base *base)
 {
     const uint64_t first = vxc_log_first_index(log);
     const uint64_t term = vxc_log_term(log, base->index);
@@ -198,10 +200,10 @@ bool vxc_install_keeps_log(const struct vxc_log *log, const struct vxc_log_base 
     return term == base->term || term == 0;
 }
 
-int vxc_install_plan(const char *data_dir, const struct vxc_install *install,
-                     const struct vxc_install_observer *observer, struct vxc_error *err)
+int vxc_install_write_intent(const char *data_dir, const struct vxc_install_intent *install,
+                             const struct vxc_install_observer *observer, struct vxc_error *err)
 {
-    struct directories p = {.data_dir = data_dir, .observer = observer};
+    struct install_directories p = {.data_dir = data_dir, .observer = observer};
     struct vxc_buffer bytes = {0};
     int rv = open_directories(&p, err);
 
@@ -215,7 +217,7 @@ int vxc_install_plan(const char *data_dir, const struct vxc_install *install,
     }
     rv = rv != 0 ? rv : flush_data_dir(&p, err);
     if (rv == 0) {
-        rv = vxc_install_encode(install, &bytes);
+        rv = vxc_install_intent_encode(install, &bytes);
         rv = rv != 0 ? vxc_error_set(err, rv, "%s/install: %s", data_dir, vxc_strerror(rv))
                      : write_intent(&p, vxc_buffer_slice(&bytes), err);
     }
@@ -225,8 +227,8 @@ int vxc_install_plan(const char *data_dir, const struct vxc_install *install,
 }
 
 /* Reads the intent. Returns VXC_ENOTFOUND, without setting `err`, if there is none. */
-static int read_intent(const struct directories *p, uint8_t bytes[VXC_INSTALL_SIZE_MAX + 1],
-                       struct vxc_install *install, struct vxc_error *err)
+static int read_intent(const struct install_directories *p, uint8_t bytes[VXC_INSTALL_SIZE_MAX + 1],
+                       struct vxc_install_intent *install, struct vxc_error *err)
 {
     int fd = openat(p->fd, "install", O_RDONLY | O_CLOEXEC);
     ssize_t size;
@@ -237,7 +239,7 @@ static int read_intent(const struct directories *p, uint8_t bytes[VXC_INSTALL_SI
     }
     size = read(fd, bytes, VXC_INSTALL_SIZE_MAX + 1);
     rv = size < 0 ? io_error(p, err, "read", "install")
-                  : vxc_install_decode(vxc_slice(bytes, (size_t)size), install, err);
+                  : vxc_install_intent_decode(vxc_slice(bytes, (size_t)size), install, err);
     (void)close(fd);
     if (rv == VXC_ECORRUPT) {
         (void)vxc_error_prefix(err, "%s/install (progress record of a snapshot installation)",
@@ -250,7 +252,7 @@ static int read_intent(const struct directories *p, uint8_t bytes[VXC_INSTALL_SI
 
 /* ---- the steps ---- */
 
-static void remove_from_incoming(const struct directories *p, const char *name)
+static void remove_from_incoming(const struct install_directories *p, const char *name)
 {
     char *path = vxc_format("%s/incoming/%s", p->data_dir, name);
 
@@ -262,7 +264,7 @@ static void remove_from_incoming(const struct directories *p, const char *name)
 
 /* Moves the old state away and the new one into place, skipping any move that was done before a
  * crash. */
-static int replace_state(const struct directories *p, struct vxc_error *err)
+static int replace_state(const struct install_directories *p, struct vxc_error *err)
 {
     if (!exists_in(p->incoming, "state")) {
         return exists_in(p->fd, "state")
@@ -290,7 +292,7 @@ static int replace_state(const struct directories *p, struct vxc_error *err)
     return flush_data_dir(p, err);
 }
 
-static int reset_log(const struct directories *p, const struct vxc_install *install,
+static int reset_log(const struct install_directories *p, const struct vxc_install_intent *install,
                      uint64_t node_id, struct vxc_error *err)
 {
     const struct vxc_log_options options =
@@ -319,7 +321,7 @@ static int reset_log(const struct directories *p, const struct vxc_install *inst
 }
 
 /* Raises the stored term to the snapshot's. This node cannot have voted in that newer term. */
-static int raise_term(const struct directories *p, const struct vxc_install *install,
+static int raise_term(const struct install_directories *p, const struct vxc_install_intent *install,
                       uint64_t node_id, struct vxc_error *err)
 {
     struct vxc_vote_file *file;
@@ -346,7 +348,7 @@ static int raise_term(const struct directories *p, const struct vxc_install *ins
                                    p->data_dir);
 }
 
-static int remove_intent(const struct directories *p, struct vxc_error *err)
+static int remove_intent(const struct install_directories *p, struct vxc_error *err)
 {
     report_step(p, "before the intent goes");
     if (unlinkat(p->fd, "install", 0) != 0) {
@@ -356,8 +358,9 @@ static int remove_intent(const struct directories *p, struct vxc_error *err)
     return flush_data_dir(p, err);
 }
 
-static int execute_intent(const struct directories *p, const struct vxc_install *install,
-                          uint64_t node_id, struct vxc_error *err)
+static int execute_intent(const struct install_directories *p,
+                          const struct vxc_install_intent *install, uint64_t node_id,
+                          struct vxc_error *err)
 {
     int rv = replace_state(p, err);
 
@@ -367,13 +370,13 @@ static int execute_intent(const struct directories *p, const struct vxc_install 
 }
 
 /* Whether a partial snapshot download exists, with the record that is needed to resume it. */
-static bool has_partial_download(const struct directories *p)
+static bool has_partial_download(const struct install_directories *p)
 {
     return exists_in(p->incoming, "image.part") && exists_in(p->incoming, "image.source");
 }
 
 /* Cleans up DATA/incoming, except for a resumable download. The next start retries any failure. */
-static void remove_leftovers(const struct directories *p, bool installed)
+static void remove_leftovers(const struct install_directories *p, bool installed)
 {
     char *path;
 
@@ -398,9 +401,9 @@ int vxc_install_finish(const char *data_dir, uint64_t node_id,
                        const struct vxc_install_observer *observer, bool *installed,
                        struct vxc_error *err)
 {
-    struct directories p = {.data_dir = data_dir, .observer = observer};
+    struct install_directories p = {.data_dir = data_dir, .observer = observer};
     uint8_t bytes[VXC_INSTALL_SIZE_MAX + 1];
-    struct vxc_install install;
+    struct vxc_install_intent install;
     bool found;
     int rv = open_directories(&p, err);
 
@@ -416,5 +419,5 @@ int vxc_install_finish(const char *data_dir, uint64_t node_id,
         *installed = found;
     }
     close_directories(&p);
-    return rv != 0 ? rv : vxc_restore_entry_start(data_dir, node_id, err);
+    return rv != 0 ? rv : vxc_restore_entry_on_node_start(data_dir, node_id, err);
 }

@@ -3,8 +3,8 @@
  *   DATA/incoming/state   the new state: unpacked, verified, flushed
  *   DATA/install          the intent: the new state's last entry, and whether the log is kept
  *
- * Once the new state is durable, vxc_install_plan() writes the intent atomically. The caller closes
- * the log, vote and state, and then vxc_install_finish():
+ * Once the new state is durable, vxc_install_write_intent() writes the intent atomically. The
+ * caller closes the log, vote and state, and then vxc_install_finish():
  *
  * - moves the old state away and the new one into place;
  * - resets the log to start after the new state, unless the intent keeps it;
@@ -35,16 +35,17 @@ enum {
     VXC_INSTALL_SIZE_MAX = VXC_INSTALL_HEAD_SIZE + VXC_INSTALL_CONFIGURATION_MAX,
 };
 
-struct vxc_install {
+struct vxc_install_intent {
     uint8_t cluster_id[VXC_INSTALL_CLUSTER_ID_SIZE];
     struct vxc_log_base base; /* the new state's last entry; its configuration is borrowed */
     bool keep_log;            /* the log continues from the new state */
 };
 
 /* Appends the intent. VXC_EINVAL if the configuration is too large or absent; VXC_ENOMEM. */
-int vxc_install_encode(const struct vxc_install *install, struct vxc_buffer *out);
+int vxc_install_intent_encode(const struct vxc_install_intent *install, struct vxc_buffer *out);
 /* VXC_ECORRUPT, VXC_EVERSION. The configuration points into `bytes`. */
-int vxc_install_decode(struct vxc_slice bytes, struct vxc_install *install, struct vxc_error *err);
+int vxc_install_intent_decode(struct vxc_slice bytes, struct vxc_install_intent *install,
+                              struct vxc_error *err);
 
 /* Test hook, called before and after each step that changes a file. Pass NULL for none. */
 struct vxc_install_observer {
@@ -55,12 +56,12 @@ struct vxc_install_observer {
 /* Whether the log can be kept after installing a snapshot that ends at `base`, because it contains
  * that entry or starts right after it. Otherwise all its entries are in the snapshot or were never
  * committed. There must be no gap between `base` and the log's first entry. */
-bool vxc_install_keeps_log(const struct vxc_log *log, const struct vxc_log_base *base);
+bool vxc_install_can_keep_log(const struct vxc_log *log, const struct vxc_log_base *base);
 
 /* Writes the intent durably. The new state must be durable in DATA/incoming/state; VXC_ENOTFOUND if
  * it is missing. A failure leaves no intent. */
-int vxc_install_plan(const char *data_dir, const struct vxc_install *install,
-                     const struct vxc_install_observer *observer, struct vxc_error *err);
+int vxc_install_write_intent(const char *data_dir, const struct vxc_install_intent *install,
+                             const struct vxc_install_observer *observer, struct vxc_error *err);
 
 /* Executes the intent if there is one (*installed), and empties DATA/incoming. Without an intent, a
  * partial download is kept (cluster/snapshot/fetch.h). After a failure, the next call resumes.

@@ -6,7 +6,7 @@
 
 /* True for "." and "..", and for what file systems keep in the root directory of a volume: an empty
  * volume counts as an empty directory, as it does for vxcd. */
-bool vxc_snapshot_is_volume_entry(const char *name);
+bool vxc_snapshot_is_fs_metadata_entry(const char *name);
 
 /* Opens the directory `path`, creating it if absent (*created). VXC_EEXISTS unless it is empty. */
 int vxc_snapshot_open_empty_directory(const char *path, int *directory_fd, bool *created,

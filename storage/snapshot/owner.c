@@ -35,7 +35,7 @@ static int chown_tree(int fd, int depth, uid_t user, gid_t group)
         }
     }
     while (dir != NULL && error == 0 && (entry = readdir(dir)) != NULL) {
-        if (!vxc_snapshot_is_volume_entry(entry->d_name)) {
+        if (!vxc_snapshot_is_fs_metadata_entry(entry->d_name)) {
             const int child = openat(fd, entry->d_name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
 
             error = child >= 0 ? chown_tree(child, depth + 1, user, group) : errno;
@@ -54,7 +54,7 @@ static int chown_tree(int fd, int depth, uid_t user, gid_t group)
     return error;
 }
 
-int vxc_owner_set(const char *path, uid_t user, gid_t group, struct vxc_error *err)
+int vxc_chown_root_files(const char *path, uid_t user, gid_t group, struct vxc_error *err)
 {
     const int fd = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
     const int error = fd < 0 ? errno : chown_tree(fd, 0, user, group);
@@ -65,12 +65,12 @@ int vxc_owner_set(const char *path, uid_t user, gid_t group, struct vxc_error *e
                                       (unsigned)group, strerror(error));
 }
 
-int vxc_owner_inherit(const char *path, struct vxc_error *err)
+int vxc_chown_files_to_directory_owner(const char *path, struct vxc_error *err)
 {
     struct stat status;
 
     if (geteuid() != 0 || stat(path, &status) != 0 || status.st_uid == 0) {
         return 0;
     }
-    return vxc_owner_set(path, status.st_uid, status.st_gid, err);
+    return vxc_chown_root_files(path, status.st_uid, status.st_gid, err);
 }

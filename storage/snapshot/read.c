@@ -52,7 +52,7 @@ static ssize_t read_some(const struct vxc_snapshot_reader *r, void *out, size_t 
     }
     n = r->is_stream ? read_stream(r, out, size) : pread(r->fd, out, size, (off_t)r->offset);
     if (n > 0) {
-        vxc_disk_drop_behind(r->fd, r->offset, r->offset + (uint64_t)n);
+        vxc_disk_drop_cache_behind(r->fd, r->offset, r->offset + (uint64_t)n);
     }
     return n;
 }
@@ -197,8 +197,9 @@ int vxc_snapshot_reader_open(const char *path, struct vxc_snapshot_reader *reade
     return vxc_snapshot_reader_open_fd(fd, path, reader, err);
 }
 
-int vxc_snapshot_reader_open_input(const char *path, const struct vxc_snapshot_progress *progress,
-                                   struct vxc_snapshot_reader *reader, struct vxc_error *err)
+int vxc_snapshot_reader_open_file_or_pipe(const char *path,
+                                          const struct vxc_snapshot_progress *progress,
+                                          struct vxc_snapshot_reader *reader, struct vxc_error *err)
 {
     const bool is_stdin = strcmp(path, "-") == 0;
     const char *name = is_stdin ? VXC_SNAPSHOT_STDIN_NAME : path;
@@ -260,8 +261,8 @@ static int read_chunk(struct vxc_snapshot_reader *r, const uint8_t *magic, struc
     return rv;
 }
 
-static int check_end(struct vxc_snapshot_reader *r, const uint8_t *bytes, uint32_t size,
-                     uint64_t at, struct vxc_error *err)
+static int verify_trailer_and_end_of_file(struct vxc_snapshot_reader *r, const uint8_t *bytes,
+                                          uint32_t size, uint64_t at, struct vxc_error *err)
 {
     const size_t tail = VXC_SNAPSHOT_SHA256_SIZE + 4;
     uint8_t sha256[VXC_SNAPSHOT_SHA256_SIZE];
@@ -309,7 +310,7 @@ static int read_trailer(struct vxc_snapshot_reader *r, const uint8_t *magic, str
         rv = read_exact(r, bytes + VXC_SNAPSHOT_TRAILER_HEAD_SIZE,
                         size - VXC_SNAPSHOT_TRAILER_HEAD_SIZE, err);
     }
-    rv = rv != 0 ? rv : check_end(r, bytes, size, at, err);
+    rv = rv != 0 ? rv : verify_trailer_and_end_of_file(r, bytes, size, at, err);
     vxc_free(bytes);
     return rv;
 }

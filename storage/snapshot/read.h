@@ -39,8 +39,10 @@ struct vxc_snapshot_reader {
 int vxc_snapshot_reader_open(const char *path, struct vxc_snapshot_reader *reader,
                              struct vxc_error *err);
 /* Like vxc_snapshot_reader_open(), but also accepts a FIFO, and "-" for standard input. */
-int vxc_snapshot_reader_open_input(const char *path, const struct vxc_snapshot_progress *progress,
-                                   struct vxc_snapshot_reader *reader, struct vxc_error *err);
+int vxc_snapshot_reader_open_file_or_pipe(const char *path,
+                                          const struct vxc_snapshot_progress *progress,
+                                          struct vxc_snapshot_reader *reader,
+                                          struct vxc_error *err);
 /* Opens a reader on `fd`, and takes ownership of it even on failure. */
 int vxc_snapshot_reader_open_fd(int fd, const char *path, struct vxc_snapshot_reader *reader,
                                 struct vxc_error *err);

@@ -24,7 +24,7 @@
 
 #define IDENTITY_DIRECTORY "restoring" /* where the hook writes `node` */
 
-struct restore {
+struct restore_context {
     struct vxc_snapshot_reader *reader; /* borrowed, like `directory`, `hooks` and `progress` */
     const char *directory;
     uint64_t node_id;
@@ -40,7 +40,7 @@ struct restore {
 };
 
 /* Returns NULL if out of memory. */
-static char *path_of(const struct restore *r, const char *name)
+static char *path_of(const struct restore_context *r, const char *name)
 {
     return vxc_format("%s/%s", r->directory, name);
 }
@@ -53,7 +53,7 @@ static int io_error(struct vxc_error *err, const char *action, const char *path)
 
 /* ---- the state ---- */
 
-static int unpack(struct restore *r, const char *state, struct vxc_error *err)
+static int unpack(struct restore_context *r, const char *state, struct vxc_error *err)
 {
     int fd;
     int rv;
@@ -66,8 +66,8 @@ static int unpack(struct restore *r, const char *state, struct vxc_error *err)
     return rv != 0 ? rv : vxc_snapshot_verify_state(state, &r->reader->info, r->progress, err);
 }
 
-static int take_log_base(struct restore *r, const struct vxc_store_meta *meta,
-                         struct vxc_error *err)
+static int set_log_base_from_state(struct restore_context *r, const struct vxc_store_meta *meta,
+                                   struct vxc_error *err)
 {
     /* the hook must leave a state that ends with a complete entry */
     vxc_check(meta->applied_index > 0);
@@ -87,7 +87,7 @@ static int take_log_base(struct restore *r, const struct vxc_store_meta *meta,
     return 0;
 }
 
-static int edit_state(struct restore *r, const char *state, struct vxc_error *err)
+static int edit_state(struct restore_context *r, const char *state, struct vxc_error *err)
 {
     const struct vxc_store_options options = {.synchronous = true};
     struct vxc_store_stats stats;
@@ -98,7 +98,7 @@ static int edit_state(struct restore *r, const char *state, struct vxc_error *er
         return rv;
     }
     rv = r->hooks->edit_state(r->hooks->data, store, &r->reader->info, err);
-    rv = rv != 0 ? rv : take_log_base(r, vxc_store_meta(store), err);
+    rv = rv != 0 ? rv : set_log_base_from_state(r, vxc_store_meta(store), err);
     if (rv == 0) {
         vxc_store_sync(store);
         vxc_store_wait(store);
@@ -111,7 +111,7 @@ static int edit_state(struct restore *r, const char *state, struct vxc_error *er
 
 /* ---- log, vote, node ---- */
 
-static int create_log(struct restore *r, const char *path, struct vxc_error *err)
+static int create_log(struct restore_context *r, const char *path, struct vxc_error *err)
 {
     const struct vxc_log_options options =
         vxc_log_options_of_node(r->directory, r->node_id, VXC_LOG_IO_THREAD);
@@ -132,7 +132,7 @@ static int create_log(struct restore *r, const char *path, struct vxc_error *err
 
 /* Creates the vote file, with no vote cast, at the highest of the terms that the new cluster starts
  * with. */
-static int create_vote(struct restore *r, const char *path, struct vxc_error *err)
+static int create_vote(struct restore_context *r, const char *path, struct vxc_error *err)
 {
     struct vxc_vote_file *file;
     struct vxc_vote vote;
@@ -151,7 +151,7 @@ static int create_vote(struct restore *r, const char *path, struct vxc_error *er
     return rv;
 }
 
-static int create_identity(struct restore *r, const char *path, struct vxc_error *err)
+static int create_identity(struct restore_context *r, const char *path, struct vxc_error *err)
 {
     int rv;
 
@@ -159,7 +159,7 @@ static int create_identity(struct restore *r, const char *path, struct vxc_error
         return io_error(err, "create directory", path);
     }
     rv = r->hooks->write_identity(r->hooks->data, path, err);
-    rv = rv != 0 ? rv : vxc_owner_inherit(r->directory, err);
+    rv = rv != 0 ? rv : vxc_chown_files_to_directory_owner(r->directory, err);
     if (rv != 0) {
         return rv;
     }
@@ -175,7 +175,7 @@ static int create_identity(struct restore *r, const char *path, struct vxc_error
 
 /* ---- the whole restore ---- */
 
-static int create_contents(struct restore *r, struct vxc_error *err)
+static int create_contents(struct restore_context *r, struct vxc_error *err)
 {
     int rv = unpack(r, r->state, err);
 
@@ -191,7 +191,7 @@ static int create_contents(struct restore *r, struct vxc_error *err)
 /* Removes everything that the restore has created. */
 static void remove_contents(void *data)
 {
-    const struct restore *r = data;
+    const struct restore_context *r = data;
 
     (void)unlinkat(r->fd, "node", 0); /* first, so that no node can start here */
     (void)unlinkat(r->fd, VXC_RESTORE_ENTRY_FILE, 0);
@@ -205,7 +205,7 @@ static void remove_contents(void *data)
     }
 }
 
-static int create_or_clean_up(struct restore *r, struct vxc_error *err)
+static int create_or_clean_up(struct restore_context *r, struct vxc_error *err)
 {
     struct vxc_fatal_hook cleanup = {.run = remove_contents, .data = r};
     int rv;
@@ -220,7 +220,7 @@ static int create_or_clean_up(struct restore *r, struct vxc_error *err)
 }
 
 /* Returns false if out of memory. Call free_paths() either way. */
-static bool build_paths(struct restore *r)
+static bool build_paths(struct restore_context *r)
 {
     r->state = path_of(r, "state");
     r->log = path_of(r, "log");
@@ -229,7 +229,7 @@ static bool build_paths(struct restore *r)
     return r->state != NULL && r->log != NULL && r->vote != NULL && r->identity != NULL;
 }
 
-static void free_paths(struct restore *r)
+static void free_paths(struct restore_context *r)
 {
     vxc_free(r->state);
     vxc_free(r->log);
@@ -241,11 +241,11 @@ int vxc_snapshot_restore(struct vxc_snapshot_reader *reader, const char *directo
                          uint64_t node_id, const struct vxc_snapshot_restore_hooks *hooks,
                          const struct vxc_snapshot_progress *progress, struct vxc_error *err)
 {
-    struct restore r = {.reader = reader,
-                        .directory = directory,
-                        .node_id = node_id,
-                        .hooks = hooks,
-                        .progress = progress};
+    struct restore_context r = {.reader = reader,
+                                .directory = directory,
+                                .node_id = node_id,
+                                .hooks = hooks,
+                                .progress = progress};
     int rv = build_paths(&r) ? vxc_snapshot_open_empty_directory(directory, &r.fd, &r.created, err)
                              : vxc_error_set(err, VXC_ENOMEM, "out of memory");
 

@@ -13,7 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
-static int create_error(const struct vxc_scratch *s, struct vxc_error *err)
+static int create_error(const struct vxc_scratch_state_file *s, struct vxc_error *err)
 {
     return vxc_error_set(err, vxc_error_from_errno(errno),
                          "%s: create a temporary file: %s; set TMPDIR to another directory",
@@ -21,7 +21,7 @@ static int create_error(const struct vxc_scratch *s, struct vxc_error *err)
 }
 
 /* Creates the directory and returns the path of the file in it, or NULL with errno set. */
-static const char *create_directory(struct vxc_scratch *s, char file[PATH_MAX])
+static const char *create_directory(struct vxc_scratch_state_file *s, char file[PATH_MAX])
 {
     const int size = snprintf(s->directory, sizeof s->directory, "%s/vxc-state.XXXXXX", s->parent);
 
@@ -34,20 +34,22 @@ static const char *create_directory(struct vxc_scratch *s, char file[PATH_MAX])
     return file;
 }
 
-int vxc_scratch_open(struct vxc_scratch *s, const char *parent, struct vxc_error *err)
+int vxc_scratch_open(struct vxc_scratch_state_file *s, const char *parent, struct vxc_error *err)
 {
     char file[PATH_MAX];
 
-    *s = (struct vxc_scratch){.parent = parent != NULL ? parent : vxc_temporary_directory()};
-    s->fd = vxc_unnamed_open(s->parent);
+    *s = (struct vxc_scratch_state_file){.parent =
+                                             parent != NULL ? parent : vxc_temporary_directory()};
+    s->fd = vxc_unnamed_file_open(s->parent);
     if (s->fd < 0 && errno == EOPNOTSUPP && create_directory(s, file) != NULL) {
         s->fd = open(file, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     }
     return s->fd < 0 ? create_error(s, err) : 0;
 }
 
-int vxc_scratch_open_store(struct vxc_scratch *s, const struct vxc_store_options *options,
-                           struct vxc_store **store, struct vxc_error *err)
+int vxc_scratch_open_store(struct vxc_scratch_state_file *s,
+                           const struct vxc_store_options *options, struct vxc_store **store,
+                           struct vxc_error *err)
 {
     static const int deferred[] = {SIGHUP, SIGINT, SIGQUIT, SIGTERM};
     char file[PATH_MAX];
@@ -61,8 +63,9 @@ int vxc_scratch_open_store(struct vxc_scratch *s, const struct vxc_store_options
         (void)sigaddset(&blocked, deferred[i]);
     }
     (void)pthread_sigmask(SIG_BLOCK, &blocked, &before);
-    if (s->directory[0] == '\0' && (create_directory(s, file) == NULL ||
-                                    (s->fd >= 0 && vxc_unnamed_link(s->fd, AT_FDCWD, file) != 0))) {
+    if (s->directory[0] == '\0' &&
+        (create_directory(s, file) == NULL ||
+         (s->fd >= 0 && vxc_unnamed_file_link(s->fd, AT_FDCWD, file) != 0))) {
         rv = create_error(s, err);
     }
     rv = rv != 0 ? rv : vxc_store_open(s->directory, options, store, err);
@@ -71,7 +74,7 @@ int vxc_scratch_open_store(struct vxc_scratch *s, const struct vxc_store_options
     return rv;
 }
 
-void vxc_scratch_close(struct vxc_scratch *s)
+void vxc_scratch_close(struct vxc_scratch_state_file *s)
 {
     if (s->fd >= 0) {
         (void)close(s->fd); /* its contents are not needed */

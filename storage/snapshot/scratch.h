@@ -10,7 +10,7 @@
 
 #include "storage/state/store/store.h"
 
-struct vxc_scratch {
+struct vxc_scratch_state_file {
     const char *parent;   /* borrowed */
     int fd;               /* -1 = no file */
     char directory[1024]; /* contains the file; "" while the file is unnamed */
@@ -18,12 +18,14 @@ struct vxc_scratch {
 
 /* Creates the file in `parent` (NULL = the temporary directory). Call vxc_scratch_close() even
  * after a failure. */
-int vxc_scratch_open(struct vxc_scratch *scratch, const char *parent, struct vxc_error *err);
+int vxc_scratch_open(struct vxc_scratch_state_file *scratch, const char *parent,
+                     struct vxc_error *err);
 /* Opens the file as a store, which must be read-only or synchronous. If vxc_scratch_close() was
  * called before, the store is new and empty. */
-int vxc_scratch_open_store(struct vxc_scratch *scratch, const struct vxc_store_options *options,
-                           struct vxc_store **store, struct vxc_error *err);
+int vxc_scratch_open_store(struct vxc_scratch_state_file *scratch,
+                           const struct vxc_store_options *options, struct vxc_store **store,
+                           struct vxc_error *err);
 /* Discards the file; an open store remains usable. */
-void vxc_scratch_close(struct vxc_scratch *scratch);
+void vxc_scratch_close(struct vxc_scratch_state_file *scratch);
 
 #endif

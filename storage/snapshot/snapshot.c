@@ -58,7 +58,8 @@ static int read_all(struct vxc_snapshot_reader *r, int out, const char *out_path
     const enum vxc_snapshot_step step = out >= 0 ? VXC_SNAPSHOT_EXTRACTING : VXC_SNAPSHOT_CHECKING;
     const uint64_t spare_bytes = out >= 0 ? vxc_page_cache_measure().spare_bytes : UINT64_MAX;
     const uint64_t dirty_bytes = vxc_min_u64(dirty_bytes_max, spare_bytes);
-    struct vxc_disk_trickle trickle = {.step_start = dirty_bytes, .step_end = dirty_bytes};
+    struct vxc_disk_writeback_progress trickle = {.step_start = dirty_bytes,
+                                                  .step_end = dirty_bytes};
     uint64_t written = 0;
     struct vxc_slice raw;
     int rv;
@@ -70,10 +71,10 @@ static int read_all(struct vxc_snapshot_reader *r, int out, const char *out_path
         if (out < 0) {
             yield_cpu(written, written + raw.size);
         } else if (written > spare_bytes) {
-            vxc_disk_drop_behind(out, written, written + raw.size);
+            vxc_disk_drop_cache_behind(out, written, written + raw.size);
         }
         written += raw.size;
-        if (out >= 0 && vxc_disk_trickle(&trickle, out, written) != 0) {
+        if (out >= 0 && vxc_disk_trickle_writeback(&trickle, out, written) != 0) {
             return io_error(err, "flush", out_path);
         }
         rv = vxc_snapshot_report_progress(progress, step, r->offset, r->file_size, err);
@@ -130,7 +131,7 @@ int vxc_snapshot_inspect_unpublished(const struct vxc_atomic_file *file,
 /* Creates the file that becomes data.mdb, unnamed if requested and supported. Updates *unnamed. */
 static int create_state_file(int directory_fd, const char *path, const char *part, bool *unnamed)
 {
-    const int fd = *unnamed ? vxc_unnamed_open(path) : -1;
+    const int fd = *unnamed ? vxc_unnamed_file_open(path) : -1;
 
     *unnamed = *unnamed && (fd >= 0 || errno != EOPNOTSUPP);
     return *unnamed ? fd
@@ -153,7 +154,7 @@ int vxc_snapshot_unpack_state(struct vxc_snapshot_reader *reader, int directory_
         rv = io_error(err, "flush data.mdb", path);
     }
     if (rv == 0 && unnamed &&
-        (vxc_unnamed_link(fd, directory_fd, "data.mdb") != 0 || fsync(fd) != 0)) {
+        (vxc_unnamed_file_link(fd, directory_fd, "data.mdb") != 0 || fsync(fd) != 0)) {
         rv = io_error(err, "create data.mdb", path);
     }
     if (close(fd) != 0 && rv == 0) {
@@ -172,7 +173,7 @@ int vxc_snapshot_unpack_state(struct vxc_snapshot_reader *reader, int directory_
     return rv;
 }
 
-bool vxc_snapshot_is_volume_entry(const char *name)
+bool vxc_snapshot_is_fs_metadata_entry(const char *name)
 {
     static const char *const names[] = {".",          "..",   "lost+found",  ".snapshot",
                                         ".snapshots", ".zfs", "aquota.user", "aquota.group"};
@@ -202,7 +203,7 @@ static int check_empty(int directory_fd, const char *path, struct vxc_error *err
     }
     rewinddir(dir);
     while (rv == 0 && (entry = readdir(dir)) != NULL) {
-        if (!vxc_snapshot_is_volume_entry(entry->d_name)) {
+        if (!vxc_snapshot_is_fs_metadata_entry(entry->d_name)) {
             rv = vxc_error_set(err, VXC_EEXISTS,
                                "%s: the directory is not empty (it contains %s); specify an empty "
                                "or new directory",
@@ -234,7 +235,7 @@ int vxc_snapshot_open_empty_directory(const char *path, int *directory_fd, bool 
     return rv;
 }
 
-int vxc_snapshot_check_target(const char *path, struct vxc_error *err)
+int vxc_snapshot_check_output_directory(const char *path, struct vxc_error *err)
 {
     char parent[PATH_MAX];
     struct stat status;
@@ -265,7 +266,7 @@ int vxc_snapshot_extract(const char *path, const char *directory,
     struct vxc_snapshot_reader reader;
     bool created;
     int fd;
-    int rv = vxc_snapshot_reader_open_input(path, progress, &reader, err);
+    int rv = vxc_snapshot_reader_open_file_or_pipe(path, progress, &reader, err);
 
     if (rv != 0) {
         return rv;
@@ -273,7 +274,7 @@ int vxc_snapshot_extract(const char *path, const char *directory,
     rv = vxc_snapshot_open_empty_directory(directory, &fd, &created, err);
     if (rv == 0) {
         rv = vxc_snapshot_unpack_state(&reader, fd, directory, true, progress, err);
-        if (rv == 0 && (rv = vxc_owner_inherit(directory, err)) != 0) {
+        if (rv == 0 && (rv = vxc_chown_files_to_directory_owner(directory, err)) != 0) {
             (void)unlinkat(fd, "data.mdb", 0);
         }
         (void)close(fd);
@@ -290,14 +291,14 @@ int vxc_snapshot_extract(const char *path, const char *directory,
 
 /* ---- verifying an unpacked state ---- */
 
-struct verification {
+struct verification_progress {
     const struct vxc_snapshot_progress *progress;
     uint64_t total;
 };
 
 static bool is_canceled(const void *data)
 {
-    const struct verification *v = data;
+    const struct verification_progress *v = data;
 
     return vxc_snapshot_report_progress(v->progress, VXC_SNAPSHOT_VERIFYING_ROWS, 0, v->total,
                                         NULL) != 0;
@@ -306,14 +307,14 @@ static bool is_canceled(const void *data)
 static int verify_state_file(int fd, const char *path, const struct vxc_snapshot_metadata *info,
                              const struct vxc_snapshot_progress *progress, struct vxc_error *err)
 {
-    const struct verification verification = {progress, info->raw_bytes};
+    const struct verification_progress verification = {progress, info->raw_bytes};
     const struct vxc_verify_cancel cancel = {&verification, is_canceled};
     struct vxc_verify_report report;
     int rv = vxc_snapshot_report_progress(progress, VXC_SNAPSHOT_VERIFYING_ROWS, 0, info->raw_bytes,
                                           err);
 
     if (rv == 0) {
-        rv = vxc_verify_descriptor(fd, path, &cancel, &report, err);
+        rv = vxc_verify_file_in_child(fd, path, &cancel, &report, err);
     }
     if (rv != 0) {
         return rv;
@@ -367,12 +368,12 @@ void vxc_snapshot_remove_directory(const char *path)
 }
 
 /* Unpacks into the scratch file and checks the state. */
-static int unpack_scratch(const char *path, struct vxc_scratch *scratch,
+static int unpack_scratch(const char *path, struct vxc_scratch_state_file *scratch,
                           const struct vxc_snapshot_progress *progress,
                           struct vxc_snapshot_metadata *info, struct vxc_error *err)
 {
     struct vxc_snapshot_reader reader;
-    int rv = vxc_snapshot_reader_open_input(path, progress, &reader, err);
+    int rv = vxc_snapshot_reader_open_file_or_pipe(path, progress, &reader, err);
 
     if (rv != 0) {
         return rv;
@@ -398,7 +399,7 @@ int vxc_snapshot_verify(const char *path, const char *scratch,
                         const struct vxc_snapshot_progress *progress,
                         struct vxc_snapshot_metadata *info, struct vxc_error *err)
 {
-    struct vxc_scratch file;
+    struct vxc_scratch_state_file file;
     int rv = vxc_scratch_open(&file, scratch, err);
 
     rv = rv != 0 ? rv : unpack_scratch(path, &file, progress, info, err);
@@ -413,7 +414,7 @@ int vxc_snapshot_unpacked_open(const char *path, const char *scratch,
                                struct vxc_snapshot_unpacked *unpacked, struct vxc_error *err)
 {
     const struct vxc_store_options options = {.read_only = true};
-    struct vxc_scratch file;
+    struct vxc_scratch_state_file file;
     int rv = vxc_scratch_open(&file, scratch, err);
 
     *unpacked = (struct vxc_snapshot_unpacked){0};
@@ -441,7 +442,7 @@ int vxc_snapshot_next_object(struct vxc_store *store, enum vxc_database db, uint
      * cleared object. */
     for (;;) {
         vxc_row_key_begin(&key);
-        vxc_row_key_u64(&key, from);
+        vxc_row_key_append_u64(&key, from);
         rv = vxc_store_cursor_open(store, db, vxc_slice(NULL, 0), vxc_row_key_slice(&key), &cursor,
                                    err);
         if (rv != 0) {

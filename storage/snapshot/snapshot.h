@@ -46,7 +46,8 @@ struct vxc_snapshot_metadata {
     uint32_t chunk_size; /* bytes of state per chunk; the last may be smaller */
     uint8_t cluster_id[VXC_SNAPSHOT_CLUSTER_ID_SIZE];
     uint64_t node_id; /* the node that saved it */
-    /* identifies that node's data directory (vxc_snapshot_origin); 0 = not recorded */
+    /* identifies that node's data directory (vxc_snapshot_origin_from_incarnation); 0 = not
+     * recorded */
     uint32_t origin;
     uint64_t applied_index;
     uint64_t applied_term;
@@ -74,7 +75,7 @@ const char *vxc_snapshot_codec_name(enum vxc_snapshot_codec compression);
 int vxc_snapshot_codec_parse(const char *text, enum vxc_snapshot_codec *compression);
 
 /* The `origin` of snapshots saved from the data directory with this incarnation; never 0. */
-static inline uint32_t vxc_snapshot_origin(uint64_t incarnation)
+static inline uint32_t vxc_snapshot_origin_from_incarnation(uint64_t incarnation)
 {
     return (uint32_t)incarnation == 0 ? 1 : (uint32_t)incarnation;
 }
@@ -128,9 +129,10 @@ int vxc_snapshot_stream(struct vxc_store *store, struct vxc_snapshot_sink sink,
 
 /* Flushes a snapshot's temporary file, reads it back, and publishes it if it is intact and has this
  * SHA-256. VXC_ECORRUPT. */
-int vxc_snapshot_publish(struct vxc_atomic_file *file,
-                         const uint8_t sha256[VXC_SNAPSHOT_SHA256_SIZE],
-                         const struct vxc_snapshot_progress *progress, struct vxc_error *err);
+int vxc_snapshot_verify_and_publish(struct vxc_atomic_file *file,
+                                    const uint8_t sha256[VXC_SNAPSHOT_SHA256_SIZE],
+                                    const struct vxc_snapshot_progress *progress,
+                                    struct vxc_error *err);
 
 /* Streams a snapshot to the file `path` and publishes it, replacing any old file. `info` may be
  * NULL. VXC_ELOCKED: another process is writing this file; VXC_EINVAL: the path cannot be a
@@ -175,7 +177,7 @@ int vxc_snapshot_extract(const char *path, const char *directory,
 
 /* Checks, without changing anything, that an extract or a restore could use `directory`.
  * VXC_EEXISTS: it is not empty; VXC_ENOTFOUND: its parent is missing; VXC_EREADONLY. */
-int vxc_snapshot_check_target(const char *directory, struct vxc_error *err);
+int vxc_snapshot_check_output_directory(const char *directory, struct vxc_error *err);
 
 /* A snapshot unpacked into a temporary file (scratch.h), verified and open for reading. */
 struct vxc_snapshot_unpacked {

@@ -25,11 +25,11 @@ static int read_meta(MDB_txn *txn, MDB_dbi dbi, struct vxc_snapshot_metadata *in
                      struct vxc_error *err)
 {
     struct vxc_store_meta meta = {0};
-    struct vxc_store_sums sums;
+    struct vxc_store_checksum_sums sums;
     struct vxc_slice body;
     int rv = read_row(txn, dbi, VXC_STORE_KEY_COMMIT, &body, err);
 
-    rv = rv != 0 ? rv : vxc_store_commit_decode(body, &meta, &sums, err);
+    rv = rv != 0 ? rv : vxc_store_decode_commit_row(body, &meta, &sums, err);
     rv = rv != 0 ? rv : read_row(txn, dbi, VXC_STORE_KEY_CONFIGURATION, &body, err);
     if (rv != 0) {
         return rv;
@@ -100,7 +100,7 @@ static int read_metadata(struct vxc_snapshot_source *s, struct vxc_snapshot_meta
 
 /* ---- opening ---- */
 
-static int on_verified(void *data, uint64_t bytes, struct vxc_error *err)
+static int report_page_check_progress(void *data, uint64_t bytes, struct vxc_error *err)
 {
     const struct vxc_snapshot_source *source = data;
 
@@ -120,9 +120,11 @@ int vxc_snapshot_source_open(struct vxc_snapshot_source *source, struct vxc_stor
     }
     (void)pthread_mutex_lock(&store->commit_mutex);
     rv = read_metadata(source, info, err);
-    rv = rv != 0 ? rv
-                 : vxc_store_copy_begin(&source->copy, store,
-                                        (struct vxc_pages_progress){source, on_verified}, err);
+    rv = rv != 0
+             ? rv
+             : vxc_store_copy_begin(&source->copy, store,
+                                    (struct vxc_pages_progress){source, report_page_check_progress},
+                                    err);
     (void)pthread_mutex_unlock(&store->commit_mutex);
     return rv;
 }

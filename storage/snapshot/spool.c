@@ -27,9 +27,9 @@ struct vxc_spool {
     int fd;
     bool is_closed;
 
-    char *path;                      /* the file's name before it was unlinked, for messages */
-    struct vxc_disk_trickle trickle; /* writer only */
-    uint64_t advised;                /* reader only: file offset where the read-ahead ends */
+    char *path; /* the file's name before it was unlinked, for messages */
+    struct vxc_disk_writeback_progress trickle; /* writer only */
+    uint64_t advised; /* reader only: file offset where the read-ahead ends */
     uint8_t ring[RING_BYTES];
 };
 
@@ -45,7 +45,7 @@ struct vxc_spool *vxc_spool_create(uint64_t offset)
         s->begin = s->end = offset;
         s->file_offset = UINT64_MAX;
         s->fd = -1;
-        s->trickle = vxc_disk_trickle_temporary();
+        s->trickle = vxc_disk_writeback_for_temp_file();
     }
     return s;
 }
@@ -100,7 +100,7 @@ struct vxc_spool_range vxc_spool_range(struct vxc_spool *s)
     return range;
 }
 
-int vxc_spool_spill(struct vxc_spool *s, const char *directory, struct vxc_error *err)
+int vxc_spool_spill_to_file(struct vxc_spool *s, const char *directory, struct vxc_error *err)
 {
     int fd;
 
@@ -137,15 +137,15 @@ static int write_file(struct vxc_spool *s, const void *bytes, size_t size, struc
     const uint64_t at = s->end - s->file_offset;
 
     if (vxc_disk_write(s->fd, at, bytes, size) != 0 ||
-        vxc_disk_trickle(&s->trickle, s->fd, at + size) != 0) {
+        vxc_disk_trickle_writeback(&s->trickle, s->fd, at + size) != 0) {
         return io_error(s->path, "write", err);
     }
-    vxc_disk_drop_behind(s->fd, at, at + size);
+    vxc_disk_drop_cache_behind(s->fd, at, at + size);
     return 0;
 }
 
 /* Waits for space, and returns how many of `size` bytes can be written at once; 0 if closed. */
-static size_t reserve(struct vxc_spool *s, size_t size)
+static size_t wait_for_write_space(struct vxc_spool *s, size_t size)
 {
     lock(s);
     while (!s->is_closed && s->fd < 0 && s->end - s->begin == RING_BYTES) {
@@ -166,7 +166,7 @@ static size_t reserve(struct vxc_spool *s, size_t size)
 int vxc_spool_put(struct vxc_spool *s, const void *bytes, size_t size, struct vxc_error *err)
 {
     for (const uint8_t *from = bytes; size > 0;) {
-        const size_t part = reserve(s, size);
+        const size_t part = wait_for_write_space(s, size);
         int rv = part == 0 ? vxc_error_set(err, VXC_ECANCELED, "canceled") : 0;
 
         if (rv == 0 && s->file_offset == UINT64_MAX) {
@@ -188,7 +188,7 @@ int vxc_spool_put(struct vxc_spool *s, const void *bytes, size_t size, struct vx
 
 /* ---- the reader ---- */
 
-uint64_t vxc_spool_await(struct vxc_spool *s, uint64_t end)
+uint64_t vxc_spool_wait_for_offset(struct vxc_spool *s, uint64_t end)
 {
     lock(s);
     while (!s->is_closed && s->end < end) {
@@ -215,7 +215,7 @@ static int read_file(struct vxc_spool *s, uint64_t at, void *out, size_t size, u
         vxc_cache_advice_will_need(s->fd, s->advised, ahead - s->advised);
         s->advised = ahead;
     }
-    vxc_disk_drop_behind(s->fd, at, at + size);
+    vxc_disk_drop_cache_behind(s->fd, at, at + size);
     return 0;
 }
 
@@ -238,7 +238,7 @@ int vxc_spool_get(struct vxc_spool *s, uint64_t offset, void *out, size_t size,
     return size == 0 ? 0 : read_file(s, offset - ring_end, to, size, range.spilled_bytes, err);
 }
 
-void vxc_spool_release(struct vxc_spool *s, uint64_t offset)
+void vxc_spool_discard_before(struct vxc_spool *s, uint64_t offset)
 {
     lock(s);
     s->begin = vxc_max_u64(s->begin, vxc_min_u64(offset, s->end));

@@ -2,8 +2,9 @@
  *
  * The writer appends. The reader reads any range that it has not released, so it can repeat a lost
  * piece. The unreleased bytes are in a ring of VXC_SNAPSHOT_BUFFER_BYTES, and the writer waits
- * while that is full. After vxc_spool_spill(), further bytes go to a file and the writer never
- * waits for the reader. */
+ * while that is full. After vxc_spool_spill_to_file(), further bytes go to a file and the writer
+ * never waits for the reader.
+ */
 #ifndef VXC_STORAGE_SNAPSHOT_SPOOL_H
 #define VXC_STORAGE_SNAPSHOT_SPOOL_H
 
@@ -31,7 +32,7 @@ void vxc_spool_free(struct vxc_spool *spool, const atomic_bool *is_throttled);
 
 struct vxc_spool_range vxc_spool_range(struct vxc_spool *spool);
 /* Redirects further bytes to an unnamed file in `directory`. Call it at most once. */
-int vxc_spool_spill(struct vxc_spool *spool, const char *directory, struct vxc_error *err);
+int vxc_spool_spill_to_file(struct vxc_spool *spool, const char *directory, struct vxc_error *err);
 /* Ends the stream, and wakes both threads. */
 void vxc_spool_close(struct vxc_spool *spool);
 
@@ -40,11 +41,11 @@ void vxc_spool_close(struct vxc_spool *spool);
 int vxc_spool_put(struct vxc_spool *spool, const void *bytes, size_t size, struct vxc_error *err);
 
 /* Waits until the stream reaches `end` or is closed, and returns its current end. */
-uint64_t vxc_spool_await(struct vxc_spool *spool, uint64_t end);
+uint64_t vxc_spool_wait_for_offset(struct vxc_spool *spool, uint64_t end);
 /* Copies bytes, which must be within the readable range. VXC_EIO. */
 int vxc_spool_get(struct vxc_spool *spool, uint64_t offset, void *out, size_t size,
                   struct vxc_error *err);
 /* Discards the bytes before `offset`. */
-void vxc_spool_release(struct vxc_spool *spool, uint64_t offset);
+void vxc_spool_discard_before(struct vxc_spool *spool, uint64_t offset);
 
 #endif

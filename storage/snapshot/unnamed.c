@@ -22,7 +22,7 @@ const char *vxc_temporary_directory(void)
     return directory == NULL || *directory == '\0' ? "/tmp" : directory;
 }
 
-int vxc_unnamed_open(const char *directory)
+int vxc_unnamed_file_open(const char *directory)
 {
     char link[LINK_SIZE];
     const int fd = open(directory, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
@@ -40,17 +40,17 @@ int vxc_unnamed_open(const char *directory)
     return fd;
 }
 
-int vxc_unnamed_link(int fd, int directory, const char *path)
+int vxc_unnamed_file_link(int fd, int directory, const char *path)
 {
     char link[LINK_SIZE];
 
     return linkat(AT_FDCWD, proc_link_path(fd, link), directory, path, AT_SYMLINK_FOLLOW);
 }
 
-int vxc_unnamed_open_temporary(void)
+int vxc_unnamed_file_open_in_tmpdir(void)
 {
     char path[PATH_MAX];
-    int fd = vxc_unnamed_open(vxc_temporary_directory());
+    int fd = vxc_unnamed_file_open(vxc_temporary_directory());
 
     if (fd >= 0 || errno != EOPNOTSUPP) {
         return fd;

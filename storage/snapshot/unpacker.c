@@ -53,7 +53,7 @@ static int io_error(const struct vxc_unpacker *r, const char *action, struct vxc
 
 /* ---- the position record ---- */
 
-void vxc_unpacker_load(struct vxc_unpacker *r)
+void vxc_unpacker_load_resume_position(struct vxc_unpacker *r)
 {
     uint8_t bytes[AT_HEADER + VXC_SNAPSHOT_HEADER_SIZE_MIN + VXC_SNAPSHOT_CONFIGURATION_MAX];
     char path[PATH_MAX];
@@ -81,7 +81,7 @@ void vxc_unpacker_load(struct vxc_unpacker *r)
     r->info.raw_bytes = vxc_load_u64(bytes + AT_STATE_BYTES);
 }
 
-static int record_header(const struct unpack_job *w, struct vxc_error *err)
+static int save_header_for_resume(const struct unpack_job *w, struct vxc_error *err)
 {
     struct vxc_buffer header = {0};
     int rv = 0;
@@ -97,7 +97,7 @@ static int record_header(const struct unpack_job *w, struct vxc_error *err)
 
 /* Writes the position, then releases the spool up to it. The sender may discard released bytes, so
  * the order matters. */
-static int record_position(const struct unpack_job *w, struct vxc_error *err)
+static int save_resume_position(const struct unpack_job *w, struct vxc_error *err)
 {
     struct vxc_unpacker *r = w->unpacker;
     uint8_t bytes[AT_HEADER] = {0};
@@ -115,7 +115,7 @@ static int record_position(const struct unpack_job *w, struct vxc_error *err)
     if (vxc_disk_write(w->record_fd, 0, bytes, sizeof bytes) != 0) {
         return io_error(r, "write", err);
     }
-    vxc_spool_release(r->spool, r->position.offset);
+    vxc_spool_discard_before(r->spool, r->position.offset);
     return 0;
 }
 
@@ -126,7 +126,8 @@ static size_t read_spool(void *data, void *out, size_t size)
     struct unpack_job *w = data;
     struct vxc_spool *spool = w->unpacker->spool;
 
-    size = (size_t)vxc_min_u64(size, vxc_spool_await(spool, w->read_offset + 1) - w->read_offset);
+    size = (size_t)vxc_min_u64(size, vxc_spool_wait_for_offset(spool, w->read_offset + 1) -
+                                         w->read_offset);
     /* cannot fail, since this spool is only in memory */
     (void)vxc_spool_get(spool, w->read_offset, out, size, NULL);
     w->read_offset += size;
@@ -139,7 +140,7 @@ static int open_files(struct unpack_job *w, struct vxc_error *err)
     char path[PATH_MAX];
 
     if (r->position.offset == 0) {
-        vxc_unpacker_remove(r->directory);
+        vxc_unpacker_remove_files(r->directory);
     }
     if (mkdir(r->directory, 0700) != 0 && errno != EEXIST) {
         return io_error(r, "create a directory for", err);
@@ -155,7 +156,7 @@ static int open_files(struct unpack_job *w, struct vxc_error *err)
 
 /* Checks the partial state against the recorded CRC, because a power failure can lose any part of
  * it. */
-static int check_position(const struct unpack_job *w, struct vxc_error *err)
+static int verify_partial_state_crc(const struct unpack_job *w, struct vxc_error *err)
 {
     struct vxc_unpacker *r = w->unpacker;
     const uint64_t end = r->info.raw_bytes;
@@ -170,7 +171,7 @@ static int check_position(const struct unpack_job *w, struct vxc_error *err)
             break;
         }
         crc = vxc_crc32(crc, w->reader.raw, size);
-        vxc_disk_drop_behind(w->state_fd, at, at + size);
+        vxc_disk_drop_cache_behind(w->state_fd, at, at + size);
         at += size;
         rv = vxc_snapshot_report_progress(&r->progress, VXC_SNAPSHOT_CHECKING, at, end, err);
     }
@@ -185,20 +186,20 @@ static int unpack_chunks(struct unpack_job *w, struct vxc_error *err)
     struct vxc_unpacker *r = w->unpacker;
     const uint64_t spare_bytes = vxc_page_cache_measure().spare_bytes;
     uint64_t at = w->reader.info.raw_bytes;
-    struct vxc_disk_trickle trickle = {at, at};
+    struct vxc_disk_writeback_progress trickle = {at, at};
     struct vxc_slice raw;
     int rv;
 
     for (; (rv = vxc_snapshot_reader_next(&w->reader, &raw, err)) == 0; at += raw.size) {
         if (vxc_disk_write(w->state_fd, at, raw.data, raw.size) != 0 ||
-            vxc_disk_trickle(&trickle, w->state_fd, at + raw.size) != 0) {
+            vxc_disk_trickle_writeback(&trickle, w->state_fd, at + raw.size) != 0) {
             return io_error(r, "write", err);
         }
         if (at > spare_bytes) {
-            vxc_disk_drop_behind(w->state_fd, at, at + raw.size);
+            vxc_disk_drop_cache_behind(w->state_fd, at, at + raw.size);
         }
         r->position.crc = vxc_crc32(r->position.crc, raw.data, raw.size);
-        rv = record_position(w, err);
+        rv = save_resume_position(w, err);
         rv = rv != 0 ? rv
                      : vxc_snapshot_report_progress(&r->progress, VXC_SNAPSHOT_EXTRACTING,
                                                     at + raw.size, 0, err);
@@ -226,14 +227,17 @@ static int unpack(struct unpack_job *w, struct vxc_error *err)
     if (rv == 0 && w->reader.info.chunk_size > VXC_SNAPSHOT_BUFFER_BYTES / 2) {
         rv = vxc_error_set(err, VXC_ETOOBIG, "the chunks of the snapshot are too large");
     }
-    rv = rv != 0 ? rv : is_resuming ? check_position(w, err) : record_header(w, err);
+    rv = rv != 0       ? rv
+         : is_resuming ? verify_partial_state_crc(w, err)
+                       : save_header_for_resume(w, err);
     rv = rv != 0 ? rv : unpack_chunks(w, err);
     r->info = w->reader.info;
     vxc_snapshot_reader_close(&w->reader);
     return rv;
 }
 
-static int publish(const struct unpack_job *w, const char *state, struct vxc_error *err)
+static int move_unpacked_state_into_place(const struct unpack_job *w, const char *state,
+                                          struct vxc_error *err)
 {
     const struct vxc_unpacker *r = w->unpacker;
     char path[PATH_MAX];
@@ -263,7 +267,8 @@ int vxc_unpacker_run(struct vxc_unpacker *r, struct vxc_error *err)
 
     r->is_stream_corrupt = r->is_position_lost = false;
     rv = rv != 0 ? rv : unpack(&w, err);
-    rv = rv != 0 ? rv : publish(&w, path_of(r->directory, "state", state), err);
+    rv = rv != 0 ? rv
+                 : move_unpacked_state_into_place(&w, path_of(r->directory, "state", state), err);
     if (w.state_fd >= 0) {
         (void)close(w.state_fd); /* flushed, or verified before it is reused */
     }
@@ -273,7 +278,7 @@ int vxc_unpacker_run(struct vxc_unpacker *r, struct vxc_error *err)
     return rv != 0 ? rv : vxc_snapshot_verify_state(state, &r->info, &r->progress, err);
 }
 
-void vxc_unpacker_remove(const char *directory)
+void vxc_unpacker_remove_files(const char *directory)
 {
     char path[PATH_MAX];
 

@@ -36,11 +36,11 @@ struct vxc_unpacker {
 
 /* Sets `position` and `info` from the saved resume position, or clears them if there is no valid
  * one. */
-void vxc_unpacker_load(struct vxc_unpacker *unpacker);
+void vxc_unpacker_load_resume_position(struct vxc_unpacker *unpacker);
 /* Blocks until DIRECTORY/state is complete. VXC_ECORRUPT, VXC_EVERSION, VXC_ENOSPC, VXC_EIO,
  * VXC_ENOMEM, VXC_ECANCELED. */
 int vxc_unpacker_run(struct vxc_unpacker *unpacker, struct vxc_error *err);
 /* Removes the directory, ignoring errors. */
-void vxc_unpacker_remove(const char *directory);
+void vxc_unpacker_remove_files(const char *directory);
 
 #endif

@@ -23,7 +23,7 @@ struct writer {
 /* ---- streaming ---- */
 
 /* Adds bytes to the file and to its SHA-256. */
-static int put(struct writer *w, const void *bytes, size_t size, struct vxc_error *err)
+static int put_and_hash(struct writer *w, const void *bytes, size_t size, struct vxc_error *err)
 {
     if (EVP_DigestUpdate(w->sha, bytes, size) != 1) {
         return vxc_error_set(err, VXC_ENOMEM, "SHA-256 failed");
@@ -37,7 +37,8 @@ static int put_header(struct writer *w, struct vxc_error *err)
     struct vxc_buffer bytes = {0};
     int rv = vxc_snapshot_header_encode(w->info, &bytes);
 
-    rv = rv != 0 ? vxc_error_set(err, rv, "out of memory") : put(w, bytes.data, bytes.size, err);
+    rv = rv != 0 ? vxc_error_set(err, rv, "out of memory")
+                 : put_and_hash(w, bytes.data, bytes.size, err);
     vxc_buffer_free(&bytes);
     return rv;
 }
@@ -57,7 +58,7 @@ static int put_chunk(struct writer *w, uint32_t raw_size, struct vxc_error *err)
     vxc_snapshot_chunk_encode(&chunk, stored, w->stored);
     w->info->chunks++;
     w->info->raw_bytes += raw_size;
-    return put(w, w->stored, VXC_SNAPSHOT_CHUNK_HEAD_SIZE + chunk.stored_size, err);
+    return put_and_hash(w, w->stored, VXC_SNAPSHOT_CHUNK_HEAD_SIZE + chunk.stored_size, err);
 }
 
 static int report_written(struct writer *w, uint64_t expected, struct vxc_error *err)
@@ -95,7 +96,7 @@ static int put_trailer(struct writer *w, struct vxc_error *err)
                     EVP_DigestFinal_ex(w->sha, w->info->sha256, NULL) != 1)) {
         rv = VXC_ENOMEM;
     }
-    rv = rv != 0 ? rv : vxc_snapshot_trailer_seal(w->info->sha256, &bytes);
+    rv = rv != 0 ? rv : vxc_snapshot_trailer_append_checksums(w->info->sha256, &bytes);
     if (rv != 0) {
         (void)vxc_error_set(err, rv, "out of memory");
     } else {
@@ -155,9 +156,10 @@ int vxc_snapshot_stream(struct vxc_store *store, struct vxc_snapshot_sink sink,
 
 /* ---- writing to a file ---- */
 
-int vxc_snapshot_publish(struct vxc_atomic_file *file,
-                         const uint8_t sha256[VXC_SNAPSHOT_SHA256_SIZE],
-                         const struct vxc_snapshot_progress *progress, struct vxc_error *err)
+int vxc_snapshot_verify_and_publish(struct vxc_atomic_file *file,
+                                    const uint8_t sha256[VXC_SNAPSHOT_SHA256_SIZE],
+                                    const struct vxc_snapshot_progress *progress,
+                                    struct vxc_error *err)
 {
     struct vxc_snapshot_metadata info;
     int rv = vxc_atomic_file_flush(file, err);
@@ -187,7 +189,7 @@ int vxc_snapshot_write(struct vxc_store *store, const char *path,
     int rv = vxc_atomic_file_open_destination(&file, path, err);
 
     rv = rv != 0 ? rv : vxc_snapshot_stream(store, sink, options, progress, &written, err);
-    rv = rv != 0 ? rv : vxc_snapshot_publish(&file, written.sha256, progress, err);
+    rv = rv != 0 ? rv : vxc_snapshot_verify_and_publish(&file, written.sha256, progress, err);
     vxc_atomic_file_close(&file);
     if (rv == 0 && info != NULL) {
         *info = written;

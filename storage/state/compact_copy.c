@@ -25,7 +25,7 @@ static void *run_copy(void *data)
     struct vxc_compact_copy *copy = data;
 
     (void)pthread_setname_np(pthread_self(), "vxc-copy"); /* only for diagnostics */
-    copy->rc = vxc_lmdb_lock_await(vxc_lmdb_lock_of(copy->store->env), VXC_LMDB_READER_MUTEX);
+    copy->rc = vxc_lmdb_lock_await_mutex(vxc_lmdb_lock_of(copy->store->env), VXC_LMDB_READER_MUTEX);
     if (copy->rc == 0) {
         copy->rc = mdb_env_copyfd2(copy->store->env, copy->write_fd, MDB_CP_COMPACT);
     }
@@ -67,7 +67,7 @@ static int await_first_bytes(const struct vxc_compact_copy *copy, struct vxc_err
     return 0;
 }
 
-static int begin_walk(struct vxc_compact_copy *copy, struct vxc_error *err)
+static int begin_verification(struct vxc_compact_copy *copy, struct vxc_error *err)
 {
     MDB_txn *txn;
     const int rc = vxc_lmdb_begin(copy->store->env, MDB_RDONLY, &txn);
@@ -95,7 +95,7 @@ int vxc_compact_copy_begin(struct vxc_compact_copy *copy, struct vxc_store *stor
     int rv;
 
     *copy = (struct vxc_compact_copy){.store = store, .read_fd = -1};
-    rv = begin_walk(copy, err);
+    rv = begin_verification(copy, err);
     rv = rv != 0 ? rv : start_copy_thread(copy, err);
     rv = rv != 0 ? rv : await_first_bytes(copy, err);
     if (rv != 0) {
@@ -109,7 +109,7 @@ int vxc_compact_copy_read(struct vxc_compact_copy *copy, void *data, size_t size
 {
     uint8_t *to = data;
     size_t done = 0;
-    const int rv = vxc_verify_walk_to(copy->walk, copy->offset + size + LEAD_BYTES, err);
+    const int rv = vxc_verify_walk_advance_to(copy->walk, copy->offset + size + LEAD_BYTES, err);
 
     if (rv != 0) {
         return rv;
@@ -133,7 +133,7 @@ int vxc_compact_copy_read(struct vxc_compact_copy *copy, void *data, size_t size
     }
     *got = done;
     copy->offset += done;
-    return done < size ? vxc_verify_walk_to(copy->walk, UINT64_MAX, err) : 0;
+    return done < size ? vxc_verify_walk_advance_to(copy->walk, UINT64_MAX, err) : 0;
 }
 
 void vxc_compact_copy_end(struct vxc_compact_copy *copy)

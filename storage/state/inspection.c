@@ -23,9 +23,9 @@ struct vxc_inspection {
 
 /* ---- validity ---- */
 
-enum identity { SAME, MISSING, REPLACED };
+enum file_identity { SAME, MISSING, REPLACED };
 
-static enum identity compare_identity(const char *path, int fd)
+static enum file_identity compare_file_identity(const char *path, int fd)
 {
     struct stat named, opened;
 
@@ -39,14 +39,15 @@ static enum identity compare_identity(const char *path, int fd)
 
 /* Whether every writer so far has used our lock file. Such a writer records each commit there,
  * immediately after it has written the meta page. */
-static bool is_seen_by_writers(const struct vxc_inspection *i, uint64_t last_txnid)
+static bool writers_share_our_lock_file(const struct vxc_inspection *i, uint64_t last_txnid)
 {
     const struct vxc_lmdb_lock *lock = vxc_lmdb_lock_of(i->env);
 
     if (lock == NULL) {
         return false;
     }
-    const enum identity lock_file = compare_identity(i->lock_path, vxc_lmdb_lock_fd(lock));
+    const enum file_identity lock_file =
+        compare_file_identity(i->lock_path, vxc_lmdb_lock_fd(lock));
 
     if (lock_file == SAME) {
         return last_txnid <= vxc_lmdb_lock_txnid(lock) + 1;
@@ -55,7 +56,7 @@ static bool is_seen_by_writers(const struct vxc_inspection *i, uint64_t last_txn
      * commit is visible, unless data.mdb was replaced too (by a compaction or a snapshot): the old
      * file is then never written again. */
     return last_txnid <= vxc_lmdb_lock_txnid(lock) &&
-           (lock_file == MISSING || compare_identity(i->data_path, i->fd) != SAME);
+           (lock_file == MISSING || compare_file_identity(i->data_path, i->fd) != SAME);
 }
 
 bool vxc_inspection_is_valid(struct vxc_inspection *i)
@@ -63,7 +64,7 @@ bool vxc_inspection_is_valid(struct vxc_inspection *i)
     const uint64_t last_txnid = vxc_lmdb_last_txnid(i->env);
 
     /* LMDB preserves the last two commits even without a reader. */
-    if (last_txnid > mdb_txn_id(i->txn) + 1 && !is_seen_by_writers(i, last_txnid)) {
+    if (last_txnid > mdb_txn_id(i->txn) + 1 && !writers_share_our_lock_file(i, last_txnid)) {
         i->invalid = true;
     }
     return !i->invalid;
@@ -71,7 +72,7 @@ bool vxc_inspection_is_valid(struct vxc_inspection *i)
 
 /* ---- opening ---- */
 
-static int begin_view(struct vxc_inspection *i)
+static int open_env_and_begin_read(struct vxc_inspection *i)
 {
     const unsigned flags = MDB_RDONLY | MDB_NOTLS | MDB_NORDAHEAD;
     int rc = vxc_lmdb_open(i->path, flags, 0, &i->env, &i->env_pid);
@@ -86,7 +87,7 @@ static int begin_view(struct vxc_inspection *i)
 static int open_files(struct vxc_inspection *i, struct vxc_error *err)
 {
     struct vxc_pages_meta meta;
-    int rv = vxc_verify_presence(i->path, err);
+    int rv = vxc_verify_state_exists(i->path, err);
 
     if (rv != 0) {
         return rv;
@@ -100,7 +101,7 @@ static int open_files(struct vxc_inspection *i, struct vxc_error *err)
     if (rv != 0) {
         return rv;
     }
-    const int rc = begin_view(i);
+    const int rc = open_env_and_begin_read(i);
 
     if (rc == 0) {
         return 0;
@@ -117,12 +118,12 @@ static bool was_replaced(const struct vxc_inspection *i, int directory)
 {
     const struct vxc_lmdb_lock *lock = i->env != NULL ? vxc_lmdb_lock_of(i->env) : NULL;
 
-    return (directory >= 0 && compare_identity(i->path, directory) != SAME) ||
-           (i->fd >= 0 && compare_identity(i->data_path, i->fd) != SAME) ||
-           (lock != NULL && compare_identity(i->lock_path, vxc_lmdb_lock_fd(lock)) != SAME);
+    return (directory >= 0 && compare_file_identity(i->path, directory) != SAME) ||
+           (i->fd >= 0 && compare_file_identity(i->data_path, i->fd) != SAME) ||
+           (lock != NULL && compare_file_identity(i->lock_path, vxc_lmdb_lock_fd(lock)) != SAME);
 }
 
-static int open_consistently(struct vxc_inspection *i, struct vxc_error *err)
+static int open_and_detect_replacement(struct vxc_inspection *i, struct vxc_error *err)
 {
     const int directory = open(i->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     int rv = open_files(i, err);
@@ -153,8 +154,8 @@ int vxc_inspection_open(const char *path, struct vxc_inspection **inspection, st
                                  .fd = -1};
     rv = i->path == NULL || i->data_path == NULL || i->lock_path == NULL
              ? vxc_error_set(err, VXC_ENOMEM, "out of memory")
-             : vxc_store_check_lmdb(err);
-    rv = rv != 0 ? rv : open_consistently(i, err);
+             : vxc_store_check_lmdb_version(err);
+    rv = rv != 0 ? rv : open_and_detect_replacement(i, err);
     if (rv != 0) {
         vxc_inspection_close(i);
         return rv;
@@ -185,7 +186,7 @@ void vxc_inspection_close(struct vxc_inspection *i)
 
 /* ---- reading ---- */
 
-int vxc_inspection_lock_error(const struct vxc_inspection *i)
+int vxc_inspection_lock_file_errno(const struct vxc_inspection *i)
 {
     return i->lock_error;
 }
@@ -194,7 +195,7 @@ int vxc_inspection_verify(const struct vxc_inspection *i, struct vxc_error *err)
 {
     struct vxc_verify_report report;
 
-    return vxc_verify_descriptor(i->fd, i->data_path, NULL, &report, err);
+    return vxc_verify_file_in_child(i->fd, i->data_path, NULL, &report, err);
 }
 
 struct MDB_env *vxc_inspection_env(const struct vxc_inspection *i)

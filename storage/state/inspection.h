@@ -25,7 +25,7 @@ int vxc_inspection_open(const char *path, struct vxc_inspection **inspection,
 
 /* Returns 0 if the view has a reader slot in lock.mdb, and otherwise the errno value of opening
  * that file. */
-int vxc_inspection_lock_error(const struct vxc_inspection *inspection);
+int vxc_inspection_lock_file_errno(const struct vxc_inspection *inspection);
 
 /* Verifies the latest commit, like vxc_verify_state(). */
 int vxc_inspection_verify(const struct vxc_inspection *inspection, struct vxc_error *err);

@@ -47,7 +47,7 @@ static size_t region_bytes(const struct vxc_read_ahead *ahead)
 }
 
 /* Sizes the table of visited regions to about as many as can stay cached. */
-static void configure(struct vxc_read_ahead *ahead)
+static void adapt_to_available_memory(struct vxc_read_ahead *ahead)
 {
     const struct vxc_page_cache cache = vxc_page_cache_measure();
     const uint64_t memory = cache.memory_bytes;
@@ -56,9 +56,10 @@ static void configure(struct vxc_read_ahead *ahead)
     if (ahead->file == NULL) {
         ahead->fits = vxc_lmdb_file_pages(ahead->env) * ahead->page_size <= cache.capacity_bytes;
     } else if (ahead->pages == START_PAGES) {
-        vxc_cache_window_open(&ahead->window, vxc_lmdb_used_part(ahead->env, *ahead->file), cache);
+        vxc_cache_window_open(&ahead->window, vxc_lmdb_used_part_of_map(ahead->env, *ahead->file),
+                              cache);
         ahead->fits = ahead->window.fits;
-        ahead->faults = vxc_stall_faults();
+        ahead->faults = vxc_stall_major_fault_count();
     }
     ahead->configure_at_pages = ahead->pages + CONFIGURE_PAGES;
     ahead->credit_bytes_max = memory / MEMORY_DIVISOR;
@@ -71,8 +72,8 @@ static void configure(struct vxc_read_ahead *ahead)
     }
 }
 
-static bool has_left_window(const struct vxc_read_ahead *ahead,
-                            const struct vxc_read_ahead_region *region)
+static bool is_older_than_cache_window(const struct vxc_read_ahead *ahead,
+                                       const struct vxc_read_ahead_region *region)
 {
     const uint32_t age = (uint32_t)ahead->pages - region->first_visit;
 
@@ -86,7 +87,7 @@ static struct vxc_read_ahead_region *find_region(struct vxc_read_ahead *ahead, u
     struct vxc_read_ahead_region *region = &ahead->regions[number % ahead->region_count];
 
     if (region->number != number || region->visits * ahead->page_size >= region_bytes(ahead) ||
-        has_left_window(ahead, region)) {
+        is_older_than_cache_window(ahead, region)) {
         *region =
             (struct vxc_read_ahead_region){.number = number, .first_visit = (uint32_t)ahead->pages};
     }
@@ -94,7 +95,7 @@ static struct vxc_read_ahead_region *find_region(struct vxc_read_ahead *ahead, u
 }
 
 /* A region may extend beyond LMDB's map, where the advice is harmless. */
-static void request_region(struct vxc_read_ahead *ahead, struct vxc_read_ahead_region *region)
+static void prefetch_region(struct vxc_read_ahead *ahead, struct vxc_read_ahead_region *region)
 {
     const size_t size = region_bytes(ahead);
     const uint64_t cost = ahead->fits ? 0 : size - region->visits * ahead->page_size;
@@ -113,7 +114,7 @@ static void visit_page(struct vxc_read_ahead *ahead, uintptr_t address)
     uint64_t earned;
 
     if (++ahead->pages >= ahead->configure_at_pages) {
-        configure(ahead);
+        adapt_to_available_memory(ahead);
     }
     if (ahead->regions == NULL) {
         return;
@@ -123,10 +124,10 @@ static void visit_page(struct vxc_read_ahead *ahead, uintptr_t address)
     earned = ahead->page_size / 2 + (region->requested ? ahead->page_size : 0);
     ahead->credit_bytes = vxc_min_u64(ahead->credit_bytes + earned, ahead->credit_bytes_max);
     if (ahead->fits || region->visits >= VISITS_MIN) {
-        request_region(ahead, region);
+        prefetch_region(ahead, region);
     }
     if (region->visits * ahead->page_size == region_bytes(ahead) / 2) {
-        request_region(ahead, find_region(ahead, region->number + 1));
+        prefetch_region(ahead, find_region(ahead, region->number + 1));
     }
 }
 
@@ -137,19 +138,19 @@ static uintptr_t page_of(const struct vxc_read_ahead *ahead, const void *address
 
 /* The address of a leaf page is known only after the cursor has read it. A major page fault shows
  * that it was not cached before. */
-static void use_leaf(struct vxc_read_ahead *ahead, const void *leaf)
+static void record_leaf_use(struct vxc_read_ahead *ahead, const void *leaf)
 {
-    const uint64_t faults = vxc_stall_faults();
+    const uint64_t faults = vxc_stall_major_fault_count();
 
     if (faults != ahead->faults) {
         ahead->faults = faults;
-        vxc_cache_window_add(&ahead->window, leaf, (size_t)ahead->page_size);
+        vxc_cache_window_add_faulted(&ahead->window, leaf, (size_t)ahead->page_size);
     }
-    vxc_cache_window_use(&ahead->window, leaf, (size_t)ahead->page_size);
+    vxc_cache_window_record_use(&ahead->window, leaf, (size_t)ahead->page_size);
 }
 
 /* Faults the value in now, so that its faults are not attributed to the next leaf. */
-static void use_value(struct vxc_read_ahead *ahead, MDB_val value)
+static void load_and_record_value(struct vxc_read_ahead *ahead, MDB_val value)
 {
     const volatile uint8_t *bytes = value.mv_data;
     const size_t size = (size_t)value.mv_size;
@@ -159,12 +160,12 @@ static void use_value(struct vxc_read_ahead *ahead, MDB_val value)
         (void)bytes[at];
     }
     (void)bytes[size - 1];
-    vxc_cache_window_use(&ahead->window, value.mv_data, size);
-    ahead->faults = vxc_stall_faults();
+    vxc_cache_window_record_use(&ahead->window, value.mv_data, size);
+    ahead->faults = vxc_stall_major_fault_count();
 }
 
-void vxc_read_ahead_step(struct vxc_read_ahead *ahead, const void **leaf, MDB_val key,
-                         MDB_val value)
+void vxc_read_ahead_on_row(struct vxc_read_ahead *ahead, const void **leaf, MDB_val key,
+                           MDB_val value)
 {
     const uintptr_t page = page_of(ahead, key.mv_data);
     const uintptr_t first = page_of(ahead, value.mv_data);
@@ -172,19 +173,19 @@ void vxc_read_ahead_step(struct vxc_read_ahead *ahead, const void **leaf, MDB_va
 
     if (page != page_of(ahead, *leaf)) {
         if (has_window) {
-            use_leaf(ahead, (const void *)page);
+            record_leaf_use(ahead, (const void *)page);
         }
         visit_page(ahead, page);
     }
     *leaf = key.mv_data;
     if (first != page && value.mv_size != 0) {
-        const uint64_t count = vxc_pages_for_value(ahead->page_size, value.mv_size);
+        const uint64_t count = vxc_pages_overflow_count(ahead->page_size, value.mv_size);
 
         for (uint64_t i = 0; i < count; i++) {
             visit_page(ahead, first + (uintptr_t)(i * ahead->page_size));
         }
         if (has_window) {
-            use_value(ahead, value);
+            load_and_record_value(ahead, value);
         }
     }
 }

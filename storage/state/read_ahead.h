@@ -43,7 +43,7 @@ void vxc_read_ahead_deinit(struct vxc_read_ahead *ahead);
 
 /* A cursor has stepped to this row, whose value will be read. `*leaf` is the address of its
  * previous key or NULL, and is updated. */
-void vxc_read_ahead_step(struct vxc_read_ahead *ahead, const void **leaf, MDB_val key,
-                         MDB_val value);
+void vxc_read_ahead_on_row(struct vxc_read_ahead *ahead, const void **leaf, MDB_val key,
+                           MDB_val value);
 
 #endif

@@ -27,21 +27,21 @@ void vxc_row_key_begin(struct vxc_row_key *key)
     key->hashed = false;
 }
 
-void vxc_row_key_u8(struct vxc_row_key *key, uint8_t v)
+void vxc_row_key_append_u8(struct vxc_row_key *key, uint8_t v)
 {
     vxc_check(key->size + 1u <= VXC_ROW_KEY_SIZE_MAX);
     key->data[key->size] = v;
     key->size = (uint16_t)(key->size + 1);
 }
 
-void vxc_row_key_u64(struct vxc_row_key *key, uint64_t v)
+void vxc_row_key_append_u64(struct vxc_row_key *key, uint64_t v)
 {
     vxc_check(key->size + 8u <= VXC_ROW_KEY_SIZE_MAX);
     vxc_store_be64(key->data + key->size, v);
     key->size = (uint16_t)(key->size + 8);
 }
 
-void vxc_row_key_user(struct vxc_row_key *key, struct vxc_slice user_key)
+void vxc_row_key_append_user_key(struct vxc_row_key *key, struct vxc_slice user_key)
 {
     size_t plain = user_key.size;
 

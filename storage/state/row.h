@@ -78,10 +78,10 @@ static inline void vxc_row_key_set(struct vxc_row_key *key, struct vxc_slice enc
 
 /* To build a key: reset it, append big-endian integers, then at most one user key or name. */
 void vxc_row_key_begin(struct vxc_row_key *key);
-void vxc_row_key_u8(struct vxc_row_key *key, uint8_t v);
-void vxc_row_key_u64(struct vxc_row_key *key, uint64_t v);
+void vxc_row_key_append_u8(struct vxc_row_key *key, uint8_t v);
+void vxc_row_key_append_u64(struct vxc_row_key *key, uint64_t v);
 /* Appends a user key. If that is too long, appends its prefix and hash and sets key->hashed. */
-void vxc_row_key_user(struct vxc_row_key *key, struct vxc_slice user_key);
+void vxc_row_key_append_user_key(struct vxc_row_key *key, struct vxc_slice user_key);
 
 /* The fixed parts of row keys and values. */
 #define VXC_ROW_CHECKSUM_SIZE   8u  /* bytes before the body of every value in LMDB */

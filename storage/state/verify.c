@@ -22,7 +22,7 @@
 /* Checks the digests of all objects at once, for rows in any order. Each generation of an object
  * has an odd pseudorandom weight. Its header adds the weighted digest and its elements subtract
  * their weighted checksums, which leaves 0. Generations that await reclamation have weight 0. */
-struct balance {
+struct weighted_digest_check {
     struct vxc_buffer garbage;               /* the sorted keys of VXC_DB_GARBAGE */
     uint8_t key[VXC_STORE_GARBAGE_KEY_SIZE]; /* garbage key of the last generation seen */
     uint64_t weight;                         /* cached weight of `key` */
@@ -30,10 +30,10 @@ struct balance {
     bool inconclusive;
 };
 
-struct tally {
-    struct balance *balance; /* NULL if rows arrive in key order */
-    enum vxc_database db;    /* of the previous row; VXC_DB_COUNT at the start */
-    const void *db_name;     /* all rows of a database pass its name at the same address */
+struct checksum_tally {
+    struct weighted_digest_check *balance; /* NULL if rows arrive in key order */
+    enum vxc_database db;                  /* of the previous row; VXC_DB_COUNT at the start */
+    const void *db_name; /* all rows of a database pass its name at the same address */
     /* the object being walked */
     bool object_open;
     uint64_t object_id;
@@ -41,15 +41,15 @@ struct tally {
     uint64_t digest_stored;
     uint64_t digest;
     /* totals of the whole state */
-    struct vxc_store_sums sums;
-    struct vxc_store_sums sums_stored;
+    struct vxc_store_checksum_sums sums;
+    struct vxc_store_checksum_sums sums_stored;
     bool format_seen;
     bool commit_seen;
     struct vxc_store_meta meta;
     struct vxc_verify_report report;
 };
 
-static int finish_object(struct tally *t, struct vxc_error *err)
+static int check_object_digest(struct checksum_tally *t, struct vxc_error *err)
 {
     if (!t->object_open) {
         return 0;
@@ -76,7 +76,7 @@ static enum vxc_database find_database(struct vxc_slice name)
     return (enum vxc_database)db;
 }
 
-static int enter_database(struct tally *t, struct vxc_slice name, struct vxc_error *err)
+static int enter_database(struct checksum_tally *t, struct vxc_slice name, struct vxc_error *err)
 {
     enum vxc_database db;
     int rv;
@@ -84,7 +84,7 @@ static int enter_database(struct tally *t, struct vxc_slice name, struct vxc_err
     if (t->db != VXC_DB_COUNT && name.data == t->db_name) {
         return 0;
     }
-    rv = finish_object(t, err);
+    rv = check_object_digest(t, err);
     if (rv != 0) {
         return rv;
     }
@@ -102,8 +102,8 @@ static int compare_garbage(const void *a, const void *b)
     return memcmp(a, b, VXC_STORE_GARBAGE_KEY_SIZE);
 }
 
-static inline uint64_t weight_of(struct balance *b, enum vxc_database db, uint64_t id,
-                                 uint64_t generation)
+static inline uint64_t generation_weight(struct weighted_digest_check *b, enum vxc_database db,
+                                         uint64_t id, uint64_t generation)
 {
     if (b->key[0] != db || vxc_load_be64(b->key + 1) != id ||
         vxc_load_be64(b->key + 9) != generation) {
@@ -121,15 +121,15 @@ static inline uint64_t weight_of(struct balance *b, enum vxc_database db, uint64
     return b->weight;
 }
 
-static void balance_row(struct tally *t, struct vxc_slice key, struct vxc_slice body,
-                        uint64_t checksum)
+static void add_row_to_weighted_sum(struct checksum_tally *t, struct vxc_slice key,
+                                    struct vxc_slice body, uint64_t checksum)
 {
-    struct balance *b = t->balance;
+    struct weighted_digest_check *b = t->balance;
     const uint64_t id = vxc_load_be64(key.data);
 
     if (key.size == VXC_ROW_OBJECT_ID_SIZE) {
         const uint64_t digest = vxc_load_u64(body.data + VXC_ROW_DIGEST_OFFSET);
-        const uint64_t weight = weight_of(b, t->db, id, vxc_load_u64(body.data));
+        const uint64_t weight = generation_weight(b, t->db, id, vxc_load_u64(body.data));
 
         b->sum += weight * digest;
         b->inconclusive = b->inconclusive || weight == 0;
@@ -137,11 +137,11 @@ static void balance_row(struct tally *t, struct vxc_slice key, struct vxc_slice 
     } else {
         const uint64_t generation = vxc_load_be64(key.data + VXC_ROW_OBJECT_ID_SIZE);
 
-        b->sum -= weight_of(b, t->db, id, generation) * checksum;
+        b->sum -= generation_weight(b, t->db, id, generation) * checksum;
     }
 }
 
-static int tally_object_row(struct tally *t, struct vxc_slice key, struct vxc_slice body,
+static int tally_object_row(struct checksum_tally *t, struct vxc_slice key, struct vxc_slice body,
                             uint64_t checksum, struct vxc_error *err)
 {
     uint64_t id;
@@ -151,12 +151,12 @@ static int tally_object_row(struct tally *t, struct vxc_slice key, struct vxc_sl
                              vxc_database_name(t->db));
     }
     if (t->balance != NULL) {
-        balance_row(t, key, body, checksum);
+        add_row_to_weighted_sum(t, key, body, checksum);
         return 0;
     }
     id = vxc_load_be64(key.data);
     if (t->object_open && id != t->object_id) {
-        int rv = finish_object(t, err);
+        int rv = check_object_digest(t, err);
 
         if (rv != 0) {
             return rv;
@@ -176,12 +176,12 @@ static int tally_object_row(struct tally *t, struct vxc_slice key, struct vxc_sl
     return 0;
 }
 
-static int tally_meta_row(struct tally *t, struct vxc_slice key, struct vxc_slice body,
+static int tally_meta_row(struct checksum_tally *t, struct vxc_slice key, struct vxc_slice body,
                           uint64_t checksum, struct vxc_error *err)
 {
     if (vxc_slice_equal(key, vxc_slice_of_string(VXC_STORE_KEY_COMMIT))) {
         t->commit_seen = true;
-        return vxc_store_commit_decode(body, &t->meta, &t->sums_stored, err);
+        return vxc_store_decode_commit_row(body, &t->meta, &t->sums_stored, err);
     }
     t->sums.local += checksum;
     if (vxc_slice_equal(key, vxc_slice_of_string(VXC_STORE_KEY_FORMAT))) {
@@ -194,7 +194,7 @@ static int tally_meta_row(struct tally *t, struct vxc_slice key, struct vxc_slic
 static int on_row(void *data, struct vxc_slice database, struct vxc_slice key,
                   struct vxc_slice value, struct vxc_error *err)
 {
-    struct tally *t = data;
+    struct checksum_tally *t = data;
     struct vxc_slice body;
     uint64_t checksum;
     int rv = enter_database(t, database, err);
@@ -228,9 +228,9 @@ static int on_row(void *data, struct vxc_slice database, struct vxc_slice key,
     return 0;
 }
 
-static int compare_sums(struct tally *t, const char *path, struct vxc_error *err)
+static int compare_sums(struct checksum_tally *t, const char *path, struct vxc_error *err)
 {
-    int rv = finish_object(t, err);
+    int rv = check_object_digest(t, err);
 
     if (rv != 0) {
         return vxc_error_prefix(err, "%s", path);
@@ -259,9 +259,9 @@ static int compare_sums(struct tally *t, const char *path, struct vxc_error *err
 
 /* The garbage rows must be known before any object row is checked. The name of their database sorts
  * before those of the databases with objects. */
-static bool needs_order(void *data, struct vxc_slice database)
+static bool needs_key_order(void *data, struct vxc_slice database)
 {
-    const struct tally *t = data;
+    const struct checksum_tally *t = data;
 
     return t->balance == NULL || find_database(database) == VXC_DB_GARBAGE;
 }
@@ -270,14 +270,15 @@ static int verify_commit(struct vxc_mapped_file file, const char *path,
                          const struct vxc_pages_meta *meta, struct vxc_pages_copy *copy,
                          struct vxc_verify_report *report, struct vxc_error *err)
 {
-    struct balance balance = {0};
-    struct tally t = {.balance = &balance, .db = VXC_DB_COUNT};
-    const struct vxc_pages_visitor visitor = {&t, on_row, needs_order, copy};
+    struct weighted_digest_check balance = {0};
+    struct checksum_tally t = {.balance = &balance, .db = VXC_DB_COUNT};
+    const struct vxc_pages_visitor visitor = {&t, on_row, needs_key_order, copy};
     int rv = vxc_pages_walk(file, path, meta, &visitor, err);
 
     vxc_buffer_free(&balance.garbage);
     if (rv == 0 && (balance.sum != 0 || balance.inconclusive)) {
-        t = (struct tally){.db = VXC_DB_COUNT}; /* only key order can identify the object */
+        t = (struct checksum_tally){.db =
+                                        VXC_DB_COUNT}; /* only key order can identify the object */
         rv = vxc_pages_walk(file, path, meta, &visitor, err);
     }
     if (rv == 0) {
@@ -311,7 +312,7 @@ int vxc_verify_for_copy(struct vxc_mapped_file file, struct vxc_pages_copy *copy
 /* ---- incremental verification of an open state ---- */
 
 struct vxc_verify_walk {
-    struct tally tally;
+    struct checksum_tally tally;
     const struct vxc_store *store;
     MDB_txn *txn;
     MDB_cursor *cursor; /* cursor in `db`; NULL before its first row */
@@ -369,12 +370,12 @@ static int open_database(struct vxc_verify_walk *w)
     return mdb_cursor_open(w->txn, w->store->dbis[w->db], &w->cursor);
 }
 
-static uint64_t copy_offset(const struct vxc_verify_walk *w)
+static uint64_t estimate_copy_offset(const struct vxc_verify_walk *w)
 {
     return w->first_byte + (uint64_t)((double)(w->ahead.pages - w->first_page) * w->bytes_per_page);
 }
 
-static int walk_row(struct vxc_verify_walk *w, struct vxc_error *err)
+static int verify_next_row(struct vxc_verify_walk *w, struct vxc_error *err)
 {
     const char *name = vxc_database_name(w->db);
     MDB_val k, v;
@@ -393,7 +394,7 @@ static int walk_row(struct vxc_verify_walk *w, struct vxc_error *err)
     if (rc != 0) {
         return vxc_store_set_error(w->store, err, rc, name);
     }
-    vxc_read_ahead_step(&w->ahead, &w->leaf, k, v);
+    vxc_read_ahead_on_row(&w->ahead, &w->leaf, k, v);
     if (v.mv_size > w->store->page_size) {
         vxc_cache_advice_will_need_mapped(v.mv_data, (size_t)v.mv_size);
     }
@@ -403,14 +404,14 @@ static int walk_row(struct vxc_verify_walk *w, struct vxc_error *err)
                : vxc_error_prefix(err, "%s/data.mdb", w->store->path);
 }
 
-int vxc_verify_walk_to(struct vxc_verify_walk *walk, uint64_t bytes, struct vxc_error *err)
+int vxc_verify_walk_advance_to(struct vxc_verify_walk *walk, uint64_t bytes, struct vxc_error *err)
 {
     struct vxc_error cause = {0};
     int rv = 0;
 
     while (rv == 0 && walk->db < VXC_DB_COUNT &&
-           (bytes == UINT64_MAX || copy_offset(walk) < bytes)) {
-        rv = walk_row(walk, &cause);
+           (bytes == UINT64_MAX || estimate_copy_offset(walk) < bytes)) {
+        rv = verify_next_row(walk, &cause);
     }
     return rv == 0 ? 0 : vxc_error_set(err, rv, "%s", cause.text);
 }
@@ -431,7 +432,7 @@ int vxc_verify_state(const char *path, struct vxc_verify_report *report, struct 
 {
     char *file = NULL;
     int fd;
-    int rv = vxc_verify_presence(path, err);
+    int rv = vxc_verify_state_exists(path, err);
 
     if (rv != 0) {
         return rv;
@@ -444,7 +445,7 @@ int vxc_verify_state(const char *path, struct vxc_verify_report *report, struct 
     if (fd < 0) {
         rv = vxc_error_set(err, vxc_error_from_errno(errno), "%s: %s", file, strerror(errno));
     } else {
-        rv = vxc_verify_descriptor(fd, file, NULL, report, err);
+        rv = vxc_verify_file_in_child(fd, file, NULL, report, err);
         (void)close(fd);
     }
     vxc_free(file);
@@ -473,7 +474,7 @@ static int directory_is_empty(const char *path, bool *empty, struct vxc_error *e
     return 0;
 }
 
-int vxc_verify_presence(const char *path, struct vxc_error *err)
+int vxc_verify_state_exists(const char *path, struct vxc_error *err)
 {
     char *file = NULL;
     struct stat info;

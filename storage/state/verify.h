@@ -31,8 +31,8 @@ struct vxc_verify_cancel {
 
 /* Like vxc_verify_state(), for an open state file; also VXC_ECANCELED. `path` is for messages.
  * `cancel` may be NULL. */
-int vxc_verify_descriptor(int fd, const char *path, const struct vxc_verify_cancel *cancel,
-                          struct vxc_verify_report *report, struct vxc_error *err);
+int vxc_verify_file_in_child(int fd, const char *path, const struct vxc_verify_cancel *cancel,
+                             struct vxc_verify_report *report, struct vxc_error *err);
 
 /* Verifies without a child process, for a file that this process has just written. `path` is for
  * messages. */
@@ -41,6 +41,6 @@ int vxc_verify_file(int fd, const char *path, struct vxc_verify_report *report,
 
 /* Checks only that a state exists. VXC_ENOTFOUND if the directory is missing or empty, VXC_ECORRUPT
  * if it has other files but no data.mdb. */
-int vxc_verify_presence(const char *path, struct vxc_error *err);
+int vxc_verify_state_exists(const char *path, struct vxc_error *err);
 
 #endif

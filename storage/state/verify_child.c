@@ -90,13 +90,13 @@ static bool read_child_result(int in, struct child_result *child_result)
 }
 
 /* Whether corrupt data or a read error can cause this signal. */
-static bool is_crash(int number)
+static bool is_crash_signal(int number)
 {
     return number == SIGSEGV || number == SIGBUS || number == SIGABRT || number == SIGFPE ||
            number == SIGILL;
 }
 
-static int reap(pid_t child)
+static int reap_child(pid_t child)
 {
     int status = 0;
 
@@ -110,12 +110,12 @@ static int collect_result(pid_t child, int in, const char *path, struct vxc_veri
 {
     struct child_result child_result;
     bool is_complete = read_child_result(in, &child_result);
-    const int status = reap(child);
+    const int status = reap_child(child);
 
     if (WIFSIGNALED(status)) {
         const int number = WTERMSIG(status);
 
-        return vxc_error_set(err, is_crash(number) ? VXC_ECORRUPT : VXC_EIO,
+        return vxc_error_set(err, is_crash_signal(number) ? VXC_ECORRUPT : VXC_EIO,
                              "%s: the verification process was killed by signal %d (%s)%s", path,
                              number, strsignal(number),
                              number == SIGKILL ? "; if by the OOM killer, raise the memory limit"
@@ -148,8 +148,8 @@ static bool await_child(int in, const struct vxc_verify_cancel *cancel)
     return true;
 }
 
-int vxc_verify_descriptor(int fd, const char *path, const struct vxc_verify_cancel *cancel,
-                          struct vxc_verify_report *report, struct vxc_error *err)
+int vxc_verify_file_in_child(int fd, const char *path, const struct vxc_verify_cancel *cancel,
+                             struct vxc_verify_report *report, struct vxc_error *err)
 {
     pid_t parent = getpid();
     int ends[2];
@@ -169,7 +169,7 @@ int vxc_verify_descriptor(int fd, const char *path, const struct vxc_verify_canc
         rv = vxc_error_set(err, vxc_error_from_errno(errno), "fork: %s", strerror(errno));
     } else if (cancel != NULL && !await_child(ends[0], cancel)) {
         (void)kill(child, SIGKILL);
-        (void)reap(child);
+        (void)reap_child(child);
         rv = vxc_error_set(err, VXC_ECANCELED, "canceled");
     } else {
         rv = collect_result(child, ends[0], path, report, err);

@@ -103,7 +103,7 @@ static void commit_all(struct bench *b)
 {
     (void)freeze(b);
     vxc_store_wait(b->store);
-    if (vxc_store_collect(b->store)) {
+    if (vxc_store_collect_finished_commit(b->store)) {
         (void)thaw(b);
     }
 }
@@ -211,7 +211,7 @@ static void bench_steady(struct bench *b, size_t freeze_rows, const char *name)
             (void)vxc_table_get(b->table, VXC_DB_MAPS, key_slice(b, at), &body);
             put_row(b, at, done);
         }
-        if (vxc_store_collect(b->store)) {
+        if (vxc_store_collect_finished_commit(b->store)) {
             double t = thaw(b);
 
             thaw_worst = t > thaw_worst ? t : thaw_worst;
@@ -224,7 +224,7 @@ static void bench_steady(struct bench *b, size_t freeze_rows, const char *name)
 
                 vxc_store_wait(b->store);
                 waited += now() - t;
-                (void)vxc_store_collect(b->store);
+                (void)vxc_store_collect_finished_commit(b->store);
                 (void)thaw(b);
                 commits++;
             }
@@ -251,7 +251,7 @@ static void bench_steady(struct bench *b, size_t freeze_rows, const char *name)
     print_figure("  slowest thaw", thaw_worst * 1e3, "ms");
     print_figure("  slowest end of turn", turn_worst * 1e3, "ms");
     vxc_store_wait(b->store);
-    if (vxc_store_collect(b->store)) {
+    if (vxc_store_collect_finished_commit(b->store)) {
         (void)thaw(b);
     }
     commit_all(b);
@@ -265,8 +265,8 @@ static size_t scan_page(struct bench *b, struct vxc_row_key *from, bool after, s
     size_t count = 0;
 
     vxc_row_key_begin(&prefix);
-    vxc_row_key_u64(&prefix, 1);
-    vxc_row_key_u64(&prefix, 1);
+    vxc_row_key_append_u64(&prefix, 1);
+    vxc_row_key_append_u64(&prefix, 1);
     struct vxc_table_scan *scan = vxc_table_scan_open(
         b->table, VXC_DB_MAPS, vxc_row_key_slice(&prefix), vxc_row_key_slice(from), after);
     while (count < limit && vxc_table_scan_next(scan, &key, &body)) {
@@ -359,7 +359,7 @@ static void bench_queue(struct bench *b)
         }
         done++;
         if (done % 1000 == 0) {
-            if (vxc_store_collect(b->store)) {
+            if (vxc_store_collect_finished_commit(b->store)) {
                 (void)thaw(b);
             }
             vxc_table_stats(b->table, &stats);
@@ -372,7 +372,7 @@ static void bench_queue(struct bench *b)
     print_figure("queue of 100k: first row, del, put", (double)done / (now() - begun) / 1e6, "M/s");
     print_figure("  slowest of them but the first", worst * 1e3, "ms");
     vxc_store_wait(b->store);
-    if (vxc_store_collect(b->store)) {
+    if (vxc_store_collect_finished_commit(b->store)) {
         (void)thaw(b);
     }
     commit_all(b);

@@ -117,7 +117,7 @@ static void on_members(void *data, const struct vxc_slice *addresses, size_t cou
 
     (void)data;
     vxc_check(vxc_router_init(&router, "h:1,h:2", false, 1, NULL) == VXC_OK);
-    vxc_router_learn(&router, addresses, count);
+    vxc_router_replace_learned_endpoints(&router, addresses, count);
     vxc_check(router.count >= 2 && router.count <= VXC_ROUTER_ENDPOINTS_MAX);
 }
 

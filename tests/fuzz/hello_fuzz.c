@@ -10,7 +10,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     const struct vxc_slice bytes = vxc_slice(data, size);
-    const enum vxc_tls_detection beginning = vxc_tls_detect(bytes);
+    const enum vxc_tls_detection beginning = vxc_tls_detect_client_hello(bytes);
     struct vxc_frame frame;
     uint32_t need;
 
@@ -21,7 +21,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if ((beginning == VXC_TLS_IS_UNDECIDED) && size >= VXC_TLS_HELLO_HEAD_SIZE) {
         abort();
     }
-    if (vxc_tls_whole_records(bytes) > size) {
+    if (vxc_tls_complete_records_size(bytes) > size) {
         abort();
     }
     return 0;

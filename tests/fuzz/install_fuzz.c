@@ -12,15 +12,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 static void read_record(const uint8_t *data, size_t size)
 {
     struct vxc_buffer again = {0};
-    struct vxc_install install;
-    struct vxc_install copy;
+    struct vxc_install_intent install;
+    struct vxc_install_intent copy;
     struct vxc_error err;
 
-    if (vxc_install_decode(vxc_slice(data, size), &install, &err) != 0) {
+    if (vxc_install_intent_decode(vxc_slice(data, size), &install, &err) != 0) {
         return;
     }
-    if (vxc_install_encode(&install, &again) != 0 ||
-        vxc_install_decode(vxc_buffer_slice(&again), &copy, &err) != 0 ||
+    if (vxc_install_intent_encode(&install, &again) != 0 ||
+        vxc_install_intent_decode(vxc_buffer_slice(&again), &copy, &err) != 0 ||
         copy.base.index != install.base.index || copy.base.term != install.base.term ||
         copy.keep_log != install.keep_log ||
         !vxc_slice_equal(copy.base.configuration, install.base.configuration)) {

@@ -26,7 +26,7 @@ static void walk(enum vxc_field_type type, struct vxc_list list)
         }
         break;
     case VXC_TYPE_MULTI:
-        while (vxc_list_next_multi(&list, &a, &items)) {
+        while (vxc_list_next_multimap_entry(&list, &a, &items)) {
             walk(VXC_TYPE_ITEMS, items);
         }
         break;

@@ -16,9 +16,10 @@ struct said {
 };
 
 /* Adds all; false when one of them is no message of a handshake. */
-static bool take(const struct said *said, int count, uint8_t version, struct vxc_transcript *t)
+static bool take(const struct said *said, int count, uint8_t version,
+                 struct vxc_handshake_transcript *t)
 {
-    *t = (struct vxc_transcript){0};
+    *t = (struct vxc_handshake_transcript){0};
     for (int i = 0; i < count; i++) {
         if (vxc_transcript_add(t, said[i].kind, said[i].payload) != 0) {
             return false;
@@ -28,16 +29,17 @@ static bool take(const struct said *said, int count, uint8_t version, struct vxc
     return true;
 }
 
-static void prove(const struct vxc_transcript *t, uint8_t proof[VXC_PROOF_SIZE])
+static void prove(const struct vxc_handshake_transcript *t, uint8_t proof[VXC_PROOF_SIZE])
 {
-    vxc_check(vxc_transcript_prove(t, VXC_PROVER_DIALER, vxc_slice_of_string("a secret"), proof) ==
-              0);
+    vxc_check(vxc_transcript_compute_proof(t, VXC_PROVER_DIALER, vxc_slice_of_string("a secret"),
+                                           proof) == 0);
 }
 
 /* One byte less at the end of a message, and one more at the beginning of the next. */
-static void check_ends(const struct vxc_transcript *t, const uint8_t proof[VXC_PROOF_SIZE])
+static void check_ends(const struct vxc_handshake_transcript *t,
+                       const uint8_t proof[VXC_PROOF_SIZE])
 {
-    struct vxc_transcript moved = *t;
+    struct vxc_handshake_transcript moved = *t;
     uint8_t other[VXC_PROOF_SIZE];
 
     for (int i = 0; i + 1 < VXC_PROOF_MESSAGES; i++) {
@@ -57,7 +59,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     const uint8_t version = vxc_reader_u8(&r);
     const int count = vxc_reader_u8(&r) % (VXC_PROOF_MESSAGES + 2);
     struct said said[VXC_PROOF_MESSAGES + 1];
-    struct vxc_transcript t = {0};
+    struct vxc_handshake_transcript t = {0};
     uint8_t proof[VXC_PROOF_SIZE];
     size_t sum = 0;
 

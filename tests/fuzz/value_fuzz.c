@@ -39,7 +39,7 @@ static void check_encodings(struct vxc_slice typed, bool element)
     struct vxc_buffer text = {0};
     struct vxc_buffer again = {0};
 
-    for (unsigned position = 0; vxc_value_next_key(typed, element, &position, &key);) {
+    for (unsigned position = 0; vxc_value_next_candidate_key(typed, element, &position, &key);) {
         const struct vxc_value value = vxc_value_parse(vxc_buffer_slice(&key));
 
         require(value.problem == NULL);

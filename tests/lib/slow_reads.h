@@ -20,7 +20,7 @@ static inline void slow_down_reads(struct vxc_table *table)
         vxc_table_end_turn(table);
     }
     vxc_table_limit_cache(table, UINT32_MAX);
-    vxc_table_set_meter(table, (struct vxc_stall_meter){.lap_us = slow_lap_us});
+    vxc_table_set_stall_meter(table, (struct vxc_stall_meter){.lap_us = slow_lap_us});
 }
 
 static inline uint64_t slow_reads(const struct vxc_table *table)

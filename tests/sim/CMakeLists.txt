@@ -14,7 +14,7 @@ add_library(simulator OBJECT main.c world.c disk.c files.c heap.c device.c fatal
 target_include_directories(simulator PRIVATE ${PROJECT_SOURCE_DIR}/tests)
 target_link_libraries(simulator PUBLIC fsm_recipients vxc_node vxc_client vxc_consensus vxc_fsm vxc_wire vxc_snapshot
     vxc_base)
-target_link_options(simulator INTERFACE -Wl,--wrap=vxc_log_begin_compaction -Wl,--wrap=vxc_store_collect
+target_link_options(simulator INTERFACE -Wl,--wrap=vxc_log_begin_compaction -Wl,--wrap=vxc_store_collect_finished_commit
     -Wl,--wrap=vxc_fsm_create
     -Wl,--wrap=vxc_index_init -Wl,--wrap=vxc_session_check_sequence -Wl,--wrap=vxc_session_cache_reply)
 

@@ -70,7 +70,7 @@ static void park(struct client *client, struct vxc_conn *conn)
 
 static void close_needless_parked(struct client *client)
 {
-    while (client->parked_count > 0 && !vxc_core_needs_parked(client->core)) {
+    while (client->parked_count > 0 && !vxc_core_needs_abandoned_open(client->core)) {
         conn_abort(unpark(client, 0));
     }
 }
@@ -94,12 +94,12 @@ static void close_all_kept(struct client *client)
 
 static void give_up(struct client *client, struct vxc_conn *conn, int why)
 {
-    if (vxc_core_may_pool(client->core)) {
+    if (vxc_core_may_pool_connection(client->core)) {
         client->kept[client->endpoint].conn = conn;
         client->kept[client->endpoint].sent_bytes = vxc_core_sent_bytes(client->core);
-    } else if (!vxc_core_must_park(client->core)) {
+    } else if (!vxc_core_close_may_start_grace(client->core)) {
         conn_leave(conn);
-    } else if (vxc_core_may_park(client->core, why)) {
+    } else if (vxc_core_may_keep_abandoned_open(client->core, why)) {
         park(client, conn);
     } else {
         conn_leave(conn);
@@ -160,7 +160,7 @@ static void plan_connect(struct client *client)
 {
     const uint64_t due_ns = client_world_ns(client, vxc_router_due_ms(&client->router));
 
-    vxc_core_set_has_other_servers(client->core, vxc_router_has_others(&client->router));
+    vxc_core_set_has_other_servers(client->core, vxc_router_has_other_endpoints(&client->router));
     client->connecting = false;
     client->attempt++;
     sim_at(client->world, due_ns, begin_connect, client, client->attempt);
@@ -176,7 +176,7 @@ static void disconnect(struct client *client, int code, const char *why)
     }
     sim_trace(client->world, SIM_TRACE_DISCONNECT, client->number, (uint64_t)-code, 0, 0);
     vxc_router_on_disconnect(&client->router, client_now_ms(client),
-                             vxc_core_is_leaving(client->core) ? VXC_ENOTPRIMARY : code,
+                             vxc_core_is_leaving_node(client->core) ? VXC_ENOTPRIMARY : code,
                              vxc_core_primary_address(client->core));
     ordering_on_disconnect(client);
     if (client->pipeline != NULL) {
@@ -236,7 +236,7 @@ static void read_close(struct client *client, const struct vxc_conn *conn, uint6
         }
     }
     if (client->conn == conn) {
-        if (vxc_core_must_park(client->core)) {
+        if (vxc_core_close_may_start_grace(client->core)) {
             start_grace(client, closed_ms);
         }
         client->conn = NULL;
@@ -270,8 +270,8 @@ static void on_members(void *data, const struct vxc_slice *addresses, size_t cou
 {
     struct client *client = data;
 
-    vxc_router_learn(&client->router, addresses, count);
-    vxc_core_set_has_other_servers(client->core, vxc_router_has_others(&client->router));
+    vxc_router_replace_learned_endpoints(&client->router, addresses, count);
+    vxc_core_set_has_other_servers(client->core, vxc_router_has_other_endpoints(&client->router));
 }
 
 /* ---- bytes and time ---- */
@@ -393,7 +393,7 @@ static bool is_expected(const struct client *client, int code)
     case VXC_ETIMEOUT: /* it replaces a connection that has been paused for half a lease */
         return conn_was_paused(client->conn);
     case VXC_EFOREIGN: /* a learned address, and one side knows no cluster id yet */
-        return vxc_router_is_learned(&client->router);
+        return vxc_router_endpoint_is_learned(&client->router);
     case VXC_ECONFLICT: /* an older epoch */
         return client->world->sites != NULL;
     default:
@@ -435,8 +435,8 @@ void client_receive(struct client *client, struct vxc_conn *conn, struct vxc_sli
         }
         disconnect(client, rv, err.text);
     } else if (vxc_core_state(client->core) == VXC_CORE_READY &&
-               !vxc_core_is_searching(client->core)) {
-        vxc_router_found(&client->router);
+               !vxc_core_is_searching_for_primary(client->core)) {
+        vxc_router_on_node_usable(&client->router);
     }
     client_turn(client);
 }

@@ -9,7 +9,7 @@
 #include "tcp.h"
 
 struct beliefs;
-struct load;
+struct request_totals;
 struct ordered_session;
 struct pipeline;
 
@@ -17,10 +17,10 @@ struct client {
     struct world *world;
     unsigned number; /* from 0 */
     struct vxc_core *core;
-    struct load *load;         /* what it asks */
-    bool reads_locally;        /* it has no session, and sends only stale reads */
-    uint32_t max_staleness_ms; /* 0 = no limit */
-    uint64_t epoch;            /* the highest in which a request has succeeded */
+    struct request_totals *load; /* what it asks */
+    bool reads_locally;          /* it has no session, and sends only stale reads */
+    uint32_t max_staleness_ms;   /* 0 = no limit */
+    uint64_t epoch;              /* the highest in which a request has succeeded */
     struct beliefs *beliefs;
     struct pipeline *pipeline;               /* if set, it takes the place of the load */
     struct ordered_session *ordered_session; /* the latest that it has opened */

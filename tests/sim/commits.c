@@ -15,21 +15,22 @@ enum {
     FAILOVER_MS = 10000, /* after the hang: for the commit to begin, the probe, the election */
 };
 
-__typeof__(vxc_store_collect) __real_vxc_store_collect, __wrap_vxc_store_collect;
+__typeof__(vxc_store_collect_finished_commit) __real_vxc_store_collect_finished_commit,
+    __wrap_vxc_store_collect_finished_commit;
 
 /* The simulated store is synchronous. A commit lasts until the node learns that it is done. */
-bool __wrap_vxc_store_collect(struct vxc_store *store)
+bool __wrap_vxc_store_collect_finished_commit(struct vxc_store *store)
 {
     struct node *node = node_current;
 
     if (node == NULL) {
-        return __real_vxc_store_collect(store);
+        return __real_vxc_store_collect_finished_commit(store);
     }
     if (node->commit_ms != 0 && !node->is_committing && vxc_store_busy(store)) {
         node->stalled_until_ns = node->world->now_ns + node->commit_ms * SIM_MS;
     }
     node->is_committing = commits_are_stalled(node);
-    return !node->is_committing && __real_vxc_store_collect(store);
+    return !node->is_committing && __real_vxc_store_collect_finished_commit(store);
 }
 
 bool commits_are_stalled(const struct node *node)
@@ -88,7 +89,7 @@ void commits_check_turn(struct node *node, uint64_t wait_ms)
         witness_entry(node->world->witness, freeze->checkpoint_index,
                       vxc_log_term(node->log, freeze->checkpoint_index));
 
-    if (wait_ms != 0 && !vxc_engine_installing(replica->engine) &&
+    if (wait_ms != 0 && !vxc_engine_is_installing_snapshot(replica->engine) &&
         !vxc_write_behind_blocks_apply(freeze) &&
         replica->applied_index < vxc_engine_commit_index(replica->engine) &&
         replica->applied_index < replica->durable_index) {

@@ -499,7 +499,7 @@ void vxc_conn_set_owner(struct vxc_conn *conn, const struct vxc_conn_hooks *hook
     conn->user = user;
 }
 
-void *vxc_conn_user(const struct vxc_conn *conn)
+void *vxc_conn_user_data(const struct vxc_conn *conn)
 {
     return conn->user;
 }
@@ -525,7 +525,7 @@ void vxc_conn_allow_fragments(struct vxc_conn *conn)
     (void)conn;
 }
 
-struct vxc_buffer *vxc_conn_urgent_out(struct vxc_conn *conn)
+struct vxc_buffer *vxc_conn_urgent_frame_buffer(struct vxc_conn *conn)
 {
     return vxc_conn_out(conn);
 }
@@ -585,7 +585,7 @@ bool vxc_conn_is_local(const struct vxc_conn *conn)
     return conn->peer.is_in_process;
 }
 
-const char *vxc_conn_acts_as(const struct vxc_conn *conn)
+const char *vxc_conn_acting_user(const struct vxc_conn *conn)
 {
     (void)conn;
     return NULL;
@@ -633,7 +633,7 @@ void vxc_conn_set_ack_timeout(const struct vxc_conn *conn, uint32_t ms)
     (void)ms;
 }
 
-void vxc_conn_avoid_bbr_pause(struct vxc_conn *conn)
+void vxc_conn_skip_bbr_probe_rtt(struct vxc_conn *conn)
 {
     (void)conn;
 }
@@ -655,7 +655,7 @@ bool vxc_conn_is_guest(const struct vxc_conn *conn)
     return false;
 }
 
-bool vxc_conn_take_slot(struct vxc_conn *conn)
+bool vxc_conn_promote_guest(struct vxc_conn *conn)
 {
     (void)conn;
     return true;
@@ -671,7 +671,7 @@ bool vxc_conn_is_paused(const struct vxc_conn *conn)
     return conn->paused;
 }
 
-void vxc_conn_put_back(struct vxc_conn *conn)
+void vxc_conn_pause_and_redeliver_frame(struct vxc_conn *conn)
 {
     conn->node->world->counts.held_writes++;
     conn->taken = conn->frame_at;

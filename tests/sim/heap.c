@@ -227,7 +227,7 @@ void heap_begin(void)
     (void)mallopt(M_TRIM_THRESHOLD, INT32_MAX);
     (void)mallopt(M_MMAP_THRESHOLD, MMAP_THRESHOLD);
     if (!HAS_SANITIZER) {
-        vxc_memory_set(&allocator);
+        vxc_memory_set_allocator(&allocator);
     }
 }
 

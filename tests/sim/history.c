@@ -465,7 +465,7 @@ static void check_expiries(struct history *h)
 
 bool history_has_backlog(const struct history *h)
 {
-    return vxc_fsm_has_expired(h->fsm) || vxc_fsm_plannable_rows(h->fsm) != 0;
+    return vxc_fsm_has_expired_rows(h->fsm) || vxc_fsm_rows_ready_to_reclaim(h->fsm) != 0;
 }
 
 bool history_marks_sessions(const struct world *world)
@@ -487,7 +487,7 @@ int __wrap_vxc_fsm_create(struct vxc_table *table, struct vxc_fsm **fsm, struct 
     const int rv = __real_vxc_fsm_create(table, fsm, err);
 
     if (rv == 0) {
-        vxc_fsm_limit_removal(*fsm, history_removal_items(sim_world));
+        vxc_fsm_set_removal_items_max(*fsm, history_removal_items(sim_world));
     }
     return rv;
 }
@@ -599,7 +599,7 @@ uint64_t history_digest(struct history *h)
     vxc_fsm_flush(h->fsm, &meta);
     vxc_table_freeze(h->table, &meta);
     while (vxc_table_has_frozen_batch(h->table)) {
-        if (vxc_store_collect(h->store)) {
+        if (vxc_store_collect_finished_commit(h->store)) {
             vxc_table_finish_commit(h->table);
         }
     }

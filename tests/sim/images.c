@@ -42,7 +42,7 @@ static void on_let_go(struct world *world, void *subject, uint64_t number)
 
     (void)world;
     if (node->up && node->life == number && node->replica != NULL && --node->holds == 0) {
-        vxc_replica_hold_log(node->replica, UINT64_MAX);
+        vxc_replica_keep_log_after(node->replica, UINT64_MAX);
     }
 }
 
@@ -72,7 +72,7 @@ static void hold(struct node *node, const struct image *image)
     node->held_index = node->holds++ == 0 || image->base.index < node->held_index
                            ? image->base.index
                            : node->held_index;
-    vxc_replica_hold_log(node->replica, node->held_index);
+    vxc_replica_keep_log_after(node->replica, node->held_index);
     sim_after(node->world, HOLD_MS * SIM_MS, on_let_go, node, node->life);
 }
 
@@ -219,7 +219,7 @@ static void end_fetch(struct node *node)
 static void plan(struct node *node, bool has_diverged)
 {
     const struct image *image = node->fetch.image;
-    struct vxc_install install = {.base = image->base};
+    struct vxc_install_intent install = {.base = image->base};
     struct vxc_error err = {0};
     int rv =
         vxc_installer_keeps_log(node->log, has_diverged, &image->base, &install.keep_log, &err);
@@ -227,7 +227,7 @@ static void plan(struct node *node, bool has_diverged)
     install.base.configuration = vxc_slice(image->configuration, image->base.configuration.size);
     memcpy(install.cluster_id, image->cluster_id, sizeof install.cluster_id);
     end_fetch(node);
-    rv = rv != 0 ? rv : vxc_install_plan(node->folder, &install, NULL, &err);
+    rv = rv != 0 ? rv : vxc_install_write_intent(node->folder, &install, NULL, &err);
     if (rv != 0 && rv != VXC_ECONFLICT &&
         !(rv == VXC_ENOSPC && (node->disk.full || node->disk.foreign != 0))) {
         sim_violation(node->world, "node %" PRIu64 " cannot plan to install an image: %s", node->id,
@@ -272,7 +272,7 @@ static void install(struct node *node)
 static void follow_installer(struct node *node)
 {
     if (node->up) {
-        node_enter(node, vxc_installer_state(&node->installer));
+        node_enter(node, vxc_installer_required_node_state(&node->installer));
     }
 }
 
@@ -282,7 +282,7 @@ static void step(struct node *node)
     enum vxc_installer_action action;
 
     do {
-        struct vxc_installer_view view = {
+        struct vxc_installer_inputs view = {
             .now_ms = node_clock_ms(node),
             .awaits_snapshot = node->up && vxc_replica_awaits_snapshot(node->replica),
             .fetch = node->fetch.state,
@@ -327,7 +327,7 @@ void images_on_install(void *data, uint64_t peer, const struct vxc_log_base *bas
 {
     struct node *node = data;
 
-    vxc_installer_offer(&node->installer, node->member_id, peer, base);
+    vxc_installer_on_snapshot_offered(&node->installer, node->member_id, peer, base);
 }
 
 void images_on_turn(struct node *node)

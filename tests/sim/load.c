@@ -22,7 +22,7 @@ enum {
     TOKENS = 16,
 };
 
-struct load {
+struct request_totals {
     struct op *free_ops;
     unsigned burst_ms; /* between bursts, on average */
     unsigned pending;
@@ -63,7 +63,7 @@ static bool tests_leases(const struct client *client)
 static void on_session(void *data, int code, const char *text)
 {
     struct client *client = data;
-    struct load *load = client->load;
+    struct request_totals *load = client->load;
 
     (void)text;
     if (code != 0) {
@@ -82,7 +82,7 @@ static void on_session(void *data, int code, const char *text)
 static void want_session(struct client *client)
 {
     static const uint32_t timeouts[] = {3000, 6000, 20000};
-    struct load *load = client->load;
+    struct request_totals *load = client->load;
     const uint32_t timeout_ms =
         tests_leases(client) ? client->timeout_ms : timeouts[sim_draw(chance(client), 3)];
     char name[32];
@@ -105,7 +105,7 @@ static void want_session(struct client *client)
 
 void load_end_session(struct client *client)
 {
-    struct load *load = client->load;
+    struct request_totals *load = client->load;
 
     if (load->session != 0) {
         client->world->counts.sessions_lost++;
@@ -117,7 +117,7 @@ void load_end_session(struct client *client)
 
 void load_on_notice(struct client *client, const struct vxc_notice *notice)
 {
-    struct load *load = client->load;
+    struct request_totals *load = client->load;
 
     sim_trace(client->world, SIM_TRACE_NOTICE, client->number, (uint64_t)notice->type,
               notice->index, notice->id);
@@ -156,7 +156,8 @@ static bool is_own_lock(const struct op *op)
     return op->kind == VXC_CALL_LOCK_ACQUIRE && strcmp(op->name, op->client->load->node_name) == 0;
 }
 
-static void note_lock(struct load *load, const struct op *op, const struct vxc_reply *reply)
+static void note_lock(struct request_totals *load, const struct op *op,
+                      const struct vxc_reply *reply)
 {
     if (op->kind == VXC_CALL_LOCK_ACQUIRE && reply->found && !is_own_lock(op)) {
         for (unsigned i = 0; i < TOKENS; i++) {
@@ -171,7 +172,8 @@ static void note_lock(struct load *load, const struct op *op, const struct vxc_r
 }
 
 /* Its time was over before the lock's wait was: it is to leave the queue. */
-static void note_given_up(struct load *load, const struct op *op, const struct vxc_reply *reply)
+static void note_given_up(struct request_totals *load, const struct op *op,
+                          const struct vxc_reply *reply)
 {
     if (op->kind == VXC_CALL_LOCK_ACQUIRE && load->cancel_count < TOKENS) {
         (void)snprintf(load->cancels[load->cancel_count].name, sizeof op->name, "%s", op->name);
@@ -183,7 +185,7 @@ static void on_reply(void *data, const struct vxc_reply *reply)
 {
     struct op *op = data;
     struct client *client = op->client;
-    struct load *load = client->load;
+    struct request_totals *load = client->load;
     struct world *world = client->world;
 
     sim_trace(world, SIM_TRACE_REPLY, client->number, reply->sequence, (uint64_t)-reply->code,
@@ -215,7 +217,7 @@ static void on_reply(void *data, const struct vxc_reply *reply)
 
 static struct op *new_op(struct client *client)
 {
-    struct load *load = client->load;
+    struct request_totals *load = client->load;
     struct op *op = load->free_ops;
 
     if (op != NULL) {
@@ -243,7 +245,7 @@ static void keep_text(char *out, size_t room, struct vxc_bytes text)
 static void submit(struct client *client, const struct vxc_request *request, bool is_read,
                    bool is_probe)
 {
-    struct load *load = client->load;
+    struct request_totals *load = client->load;
     struct world *world = client->world;
     struct op *op = new_op(client);
     struct vxc_error err = {0};
@@ -351,7 +353,7 @@ static bool make_set(struct stream *s, struct vxc_request *r, struct words *w)
 static void make_lock(struct client *client, struct vxc_request *r, struct words *w)
 {
     static const int64_t waits[] = {0, 100, 500, 2000, 5000, -1};
-    struct load *load = client->load;
+    struct request_totals *load = client->load;
     struct stream *s = chance(client);
 
     for (unsigned i = 0; i < TOKENS; i++) {
@@ -374,7 +376,7 @@ static void make_lock(struct client *client, struct vxc_request *r, struct words
     *r = vxc_request(VXC_CALL_LOCK_ACQUIRE);
     r->name = vxc_text(w->name);
     r->number = waits[sim_draw(s, 6)];
-    load->acquires[++load->acquire_at % TOKENS] = vxc_core_sequence(client->core);
+    load->acquires[++load->acquire_at % TOKENS] = vxc_core_next_sequence(client->core);
 }
 
 static void make_registration(struct client *client, struct vxc_request *r, struct words *w)
@@ -448,7 +450,7 @@ static void ask(struct client *client)
 
 static void cancel(struct client *client)
 {
-    struct load *load = client->load;
+    struct request_totals *load = client->load;
 
     while (load->cancel_count > 0) {
         struct vxc_request r = vxc_request(VXC_CALL_LOCK_CANCEL);
@@ -503,7 +505,7 @@ static void watch(struct client *client)
 static void on_burst(struct world *world, void *subject, uint64_t number)
 {
     struct client *client = subject;
-    struct load *load = client->load;
+    struct request_totals *load = client->load;
     const uint64_t burst_max = tests_leases(client) ? 2 : 2 * load->burst_ms / REQUEST_MS;
 
     (void)number;

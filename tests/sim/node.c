@@ -206,7 +206,7 @@ static void on_reads(void *data, uint64_t round, int code)
 {
     struct node *node = data;
 
-    vxc_gateway_on_reads(node->gateway, round, code);
+    vxc_gateway_on_read_round(node->gateway, round, code);
 }
 
 static void on_failover(void *data, const struct vxc_error *err,
@@ -226,8 +226,8 @@ static void bind_vote(struct node *node)
     if (node->bound || !vxc_fsm_bootstrapped(node->fsm)) {
         return;
     }
-    rv = vxc_vote_bind(node->vote, vxc_load_u64(vxc_fsm_cluster_id(node->fsm)),
-                       vxc_load_u64(vxc_fsm_cluster_id(node->fsm) + 8), &err);
+    rv = vxc_vote_bind_cluster_id(node->vote, vxc_load_u64(vxc_fsm_cluster_id(node->fsm)),
+                                  vxc_load_u64(vxc_fsm_cluster_id(node->fsm) + 8), &err);
     node->bound = rv == 0;
     if (rv != 0 && !(rv == VXC_ENOSPC && node->disk.full)) { /* without space: in another turn */
         sim_violation(node->world, "node %" PRIu64 ": binding the vote: %s", node->id, err.text);
@@ -277,9 +277,10 @@ static void turn(struct node *node, void *data)
     (void)data;
     node->woken = 0;
     vxc_replica_status(node->replica, &before);
-    vxc_replica_on_log(node->replica); /* each time: a device without descriptor tells of no job */
+    vxc_replica_on_log_fd_readable(
+        node->replica); /* each time: a device without descriptor tells of no job */
     if ((woken & NODE_WAKE_STORE) != 0) {
-        vxc_replica_on_store(node->replica);
+        vxc_replica_on_store_fd_readable(node->replica);
     }
     if (sim_chance(&node->chance, 500)) { /* sockets are read in any order */
         peers_receive(node);
@@ -326,12 +327,12 @@ static void on_turn(struct world *world, void *subject, uint64_t number)
         plan_turn(node, node->paused_until_ns);
         return;
     }
-    work = node->row_us != 0 ? vxc_fsm_work(node->fsm) : 0;
+    work = node->row_us != 0 ? vxc_fsm_work_done(node->fsm) : 0;
     if (!node_run(node, turn, NULL)) {
         return;
     }
     if (node->row_us != 0) {
-        work = vxc_min_u64(vxc_fsm_work(node->fsm) - work, SLOW_APPLY_WORK);
+        work = vxc_min_u64(vxc_fsm_work_done(node->fsm) - work, SLOW_APPLY_WORK);
         node_pause(node, work * node->row_us * SIM_US);
     }
     if (world->witness != NULL) {
@@ -375,7 +376,7 @@ void node_slow_down_apply(struct node *node, uint64_t row_us)
     node->row_us = row_us;
     node->replica->options.apply_work = SLOW_APPLY_WORK;
     vxc_fsm_limit_work(node->fsm, SLOW_APPLY_WORK);
-    vxc_table_set_meter(node->table, (struct vxc_stall_meter){0}); /* stalls count as work */
+    vxc_table_set_stall_meter(node->table, (struct vxc_stall_meter){0}); /* stalls count as work */
 }
 
 bool node_is_hung(const struct node *node)
@@ -477,9 +478,9 @@ void node_init(struct node *node, uint64_t id, struct stream chance)
     (void)snprintf(node->folder, sizeof node->folder, "%s/%" PRIu64, sim_world->folder, id);
 }
 
-void node_enter(struct node *node, enum vxc_state state)
+void node_enter(struct node *node, enum vxc_lifecycle_state state)
 {
-    vxc_check(node->state == state || vxc_state_may_enter(node->state, state));
+    vxc_check(node->state == state || vxc_lifecycle_transition_is_allowed(node->state, state));
     node->state = state;
 }
 
@@ -495,7 +496,8 @@ int node_open_log(struct node *node, struct vxc_error *err)
     char path[300];
 
     if (node->disk.size != 0) {
-        options.segment_size = vxc_capacity_segment_bytes(vxc_capacity_of(node->folder));
+        options.segment_size =
+            vxc_capacity_segment_bytes(vxc_capacity_of_file_system(node->folder));
     } else if (has_usual_limits(node)) {
         options.segment_size = VXC_LOG_SEGMENT_SIZE_MIN;
     }
@@ -507,12 +509,13 @@ int node_open_log(struct node *node, struct vxc_error *err)
 static int open_storage(struct node *node, struct vxc_error *err)
 {
     struct vxc_store_options store_options = {.map_size = MAP_SIZE, .synchronous = true};
-    struct vxc_stored *stored = &node->founding.stored;
+    struct vxc_storage_summary *stored = &node->founding.stored;
     char path[300];
     int rv;
 
     if (node->disk.size != 0) {
-        store_options.reserve_bytes = vxc_capacity_reserve_bytes(vxc_capacity_of(node->folder));
+        store_options.reserve_bytes =
+            vxc_capacity_reserve_bytes(vxc_capacity_of_file_system(node->folder));
     }
     (void)snprintf(path, sizeof path, "%s/state", node->folder);
     rv = vxc_store_open(path, &store_options, &node->store, err);
@@ -524,21 +527,21 @@ static int open_storage(struct node *node, struct vxc_error *err)
     }
     if (rv == 0 && node->lacks_state &&
         vxc_recovery_check_state(node->log, vxc_store_meta(node->store), NULL) != 0 &&
-        vxc_stored_read(node->log, node->vote, NULL, stored, err) == 0 &&
-        vxc_installer_repair(&node->installer, node->member_id, stored)) {
+        vxc_storage_summary_read(node->log, node->vote, NULL, stored, err) == 0 &&
+        vxc_installer_start_repair(&node->installer, node->member_id, stored)) {
         node_enter(node, VXC_STATE_REPAIRING);
         images_begin_repair(node);
         node_end_now(NODE_KILLED); /* for the other members, a repairing node is down */
     }
     rv = rv != 0 ? rv : vxc_table_create(node->store, CLEAN_BYTES, &node->table);
     rv = rv != 0 ? rv : vxc_fsm_create(node->table, &node->fsm, err);
-    return rv != 0 ? rv : vxc_stored_read(node->log, node->vote, node->fsm, stored, err);
+    return rv != 0 ? rv : vxc_storage_summary_read(node->log, node->vote, node->fsm, stored, err);
 }
 
 /* The node always starts with the options of its first start. */
 static int check_founding(struct node *node, struct vxc_error *err)
 {
-    struct vxc_founding *f = &node->founding;
+    struct vxc_founding_inputs *f = &node->founding;
     struct vxc_founding_plan plan;
 
     node->options = (struct vxc_config){.node_id = node->member_id,
@@ -557,7 +560,7 @@ static int check_founding(struct node *node, struct vxc_error *err)
     if (f->is_discovered) {
         memcpy(f->discovered_id, node->cluster_id, sizeof f->discovered_id);
     }
-    if (vxc_founding_must_discard(f)) {
+    if (vxc_founding_must_discard_storage(f)) {
         return vxc_error_set(err, VXC_EINVAL,
                              "it discards its log although its options are the same");
     }
@@ -603,7 +606,7 @@ static uint64_t stall_us(struct vxc_stall_meter *meter, bool after)
 {
     const struct node *node = meter->data;
     const uint64_t mixed =
-        (node->world->seed + vxc_table_work(node->table)) * 0x9e3779b97f4a7c15u >> 32;
+        (node->world->seed + vxc_table_work_units_done(node->table)) * 0x9e3779b97f4a7c15u >> 32;
 
     return after && mixed % 3 == 0 ? 1 + mixed % (2 * VXC_STALL_US_PER_STEP) : 0;
 }
@@ -686,16 +689,17 @@ static int start_replica(struct node *node, struct vxc_error *err)
 
     if ((node->world->seed / 7 + node->id) % 2 == 0) {
         vxc_table_limit_cache(node->table, 1024);
-        vxc_table_set_meter(node->table,
-                            (struct vxc_stall_meter){.data = node, .lap_us = stall_us});
+        vxc_table_set_stall_meter(node->table,
+                                  (struct vxc_stall_meter){.data = node, .lap_us = stall_us});
     }
     if (node->world->access != NULL) {
         access_configure(node->world, &gateway_options);
     }
     if (node->gateway == NULL) {
-        vxc_need_memory(vxc_gateway_create(&gateway_options, &node->gateway) == 0, "the gateway");
+        vxc_exit_unless_allocated(vxc_gateway_create(&gateway_options, &node->gateway) == 0,
+                                  "the gateway");
     }
-    vxc_founding_configure(&node->founding, &initial, &options);
+    vxc_founding_set_replica_options(&node->founding, &initial, &options);
     node->installer = (struct vxc_installer){0};
     node->backup_index = 0;
     rv = vxc_replica_start(&options, &node->replica, err);

@@ -114,9 +114,9 @@ struct node {
     bool making[SIM_NODES_MAX + 1]; /* an image for a peer */
     unsigned holds;                 /* images that are of use, and the oldest one's end */
     uint64_t held_index;
-    enum vxc_state state;
+    enum vxc_lifecycle_state state;
     struct vxc_config options;
-    struct vxc_founding founding;
+    struct vxc_founding_inputs founding;
     struct vxc_installer installer; /* a repair outlives the life that began it */
     struct {
         enum vxc_fetch_state state;
@@ -149,7 +149,7 @@ void node_boot(struct node *node);
 void node_close(struct node *node);
 void node_open(struct node *node);
 /* Makes a transition of the life cycle, unless it is in that state. */
-void node_enter(struct node *node, enum vxc_state state);
+void node_enter(struct node *node, enum vxc_lifecycle_state state);
 /* Within its code: opens the log alone. */
 int node_open_log(struct node *node, struct vxc_error *err);
 /* Behind that: the witness looks at it anew, a turn follows. */

@@ -86,7 +86,7 @@ int ordering_submit(struct client *client, const struct vxc_request *request, ui
 {
     struct ordered_session *session =
         vxc_core_session(client->core, NULL) != 0 ? client->ordered_session : NULL;
-    const uint64_t sequence = vxc_core_sequence(client->core);
+    const uint64_t sequence = vxc_core_next_sequence(client->core);
     const uint64_t now_ms = client_now_ms(client);
     int rv;
 

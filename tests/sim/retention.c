@@ -25,7 +25,7 @@ void retention_back_up(struct node *node)
 {
     if (node->has_backups && node->replica != NULL) {
         node->backup_index = node->replica->applied_index / BACKUP_ENTRIES * BACKUP_ENTRIES;
-        vxc_replica_set_backup(node->replica, node->backup_index, 0);
+        vxc_replica_set_last_backup(node->replica, node->backup_index, 0);
     }
 }
 
@@ -52,13 +52,14 @@ void retention_check(const struct node *node, uint64_t base_index, uint64_t trai
 {
     const struct vxc_replica *replica = node->replica;
     const uint64_t index = oldest_needed(node);
-    const uint64_t needed =
-        vxc_min_u64(vxc_log_trailing_bytes(node->log, index, base_index), node->retention_bytes);
+    const uint64_t needed = vxc_min_u64(vxc_log_bytes_to_retain_from(node->log, index, base_index),
+                                        node->retention_bytes);
     const bool may_yield = replica->space.known || replica->space.tight ||
                            replica->snapshot_shortage != 0 || replica->held_index != UINT64_MAX;
 
     if ((trailing_bytes < needed && !may_yield) ||
-        trailing_bytes > vxc_max_u64(node->retention_bytes, vxc_replica_trailing_bytes(replica))) {
+        trailing_bytes >
+            vxc_max_u64(node->retention_bytes, vxc_replica_default_trailing_log_bytes(replica))) {
         sim_violation(node->world,
                       "retention: node %" PRIu64 " keeps %" PRIu64 " bytes of log; entry %" PRIu64
                       " needs %" PRIu64 ", and the limit is %" PRIu64,

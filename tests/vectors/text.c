@@ -93,7 +93,7 @@ static void text_multi(FILE *out, struct vxc_list list)
     const char *comma = "";
 
     fputc('[', out);
-    while (vxc_list_next_multi(&list, &key, &items)) {
+    while (vxc_list_next_multimap_entry(&list, &key, &items)) {
         fprintf(out, "%s(", comma);
         text_bytes(out, key);
         fputs(", ", out);

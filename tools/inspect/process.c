@@ -4,7 +4,7 @@
 
 #include <stdio.h>
 
-static int width_of(struct vxc_slice part)
+static int printf_precision_of(struct vxc_slice part)
 {
     return (int)vxc_min_u64(part.size, VXC_PROCESS_TEXT_SIZE_MAX);
 }
@@ -25,8 +25,9 @@ struct vxc_slice vxc_process_format(struct vxc_process process, struct vxc_slice
     if (process.pid != 0) {
         (void)snprintf(pid, sizeof pid, " (pid %u)", (unsigned)process.pid);
     }
-    (void)snprintf(text->data, sizeof text->data, "%.*s%s%.*s%s", width_of(process.program),
-                   text_of(process.program), process.host.size > 0 ? "@" : "",
-                   width_of(process.host), text_of(process.host), pid);
+    (void)snprintf(text->data, sizeof text->data, "%.*s%s%.*s%s",
+                   printf_precision_of(process.program), text_of(process.program),
+                   process.host.size > 0 ? "@" : "", printf_precision_of(process.host),
+                   text_of(process.host), pid);
     return vxc_slice_of_string(text->data);
 }

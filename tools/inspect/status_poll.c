@@ -28,7 +28,7 @@ struct vxc_status_poll_row *vxc_status_poll_add(struct vxc_status_poll *poller, 
     return row;
 }
 
-static bool is_address(const char *address, const char *word, size_t size)
+static bool address_equals(const char *address, const char *word, size_t size)
 {
     return size == strlen(address) && memcmp(word, address, size) == 0;
 }
@@ -43,7 +43,7 @@ void vxc_status_poll_add_endpoints(struct vxc_status_poll *poller)
         bool is_new = size > 0 && size < sizeof address;
 
         for (size_t i = 0; is_new && i < poller->count; i++) {
-            is_new = !is_address(poller->rows[i].address, word, size);
+            is_new = !address_equals(poller->rows[i].address, word, size);
         }
         if (is_new) {
             (void)snprintf(address, sizeof address, "%.*s", (int)size, word);
@@ -59,7 +59,7 @@ bool vxc_status_poll_is_endpoint(const struct vxc_status_poll *poller, const cha
     size_t size;
 
     while (vxc_text_list_next(&list, &word, &size)) {
-        if (is_address(address, word, size)) {
+        if (address_equals(address, word, size)) {
             return true;
         }
     }
@@ -231,7 +231,8 @@ static int ensure_client(struct vxc_status_poll *poller, struct vxc_status_poll_
     return row->client == NULL ? create_client(poller, row) : VXC_OK;
 }
 
-void vxc_status_poll_learn_cluster(struct vxc_status_poll *poller, struct vxc_status_poll_row *row)
+void vxc_status_poll_learn_cluster_id(struct vxc_status_poll *poller,
+                                      struct vxc_status_poll_row *row)
 {
     struct vxc_cluster_pin cluster;
 
@@ -272,14 +273,14 @@ int vxc_status_poll_request(struct vxc_status_poll *poller, struct vxc_status_po
     return rv;
 }
 
-struct submission {
+struct submitted_request {
     struct vxc_status_poll *poller;
     vxc_status_poll_reply_cb on_reply;
 };
 
 static void on_submitted(void *data, const struct vxc_reply *reply)
 {
-    struct submission *submission = data;
+    struct submitted_request *submission = data;
     struct vxc_status_poll_row *row = submission->poller->dispatching;
 
     if (row != NULL) {
@@ -293,14 +294,14 @@ static void on_submitted(void *data, const struct vxc_reply *reply)
 int vxc_status_poll_submit(struct vxc_status_poll *poller, struct vxc_status_poll_row *row,
                            struct vxc_request request, vxc_status_poll_reply_cb on_reply)
 {
-    struct submission *submission = malloc(sizeof *submission);
+    struct submitted_request *submission = malloc(sizeof *submission);
     int rv = submission == NULL ? VXC_ENOMEM : ensure_client(poller, row);
 
     /* otherwise a follower's client would wait for the primary */
     request.flags |= VXC_REQUEST_STALE;
     request.timeout_ms = (int64_t)poller->timeout_ms;
     if (rv == VXC_OK) {
-        *submission = (struct submission){poller, on_reply};
+        *submission = (struct submitted_request){poller, on_reply};
         rv = vxc_client_submit(row->client, &request, submission, on_submitted);
     }
     if (rv != VXC_OK) {
@@ -311,14 +312,15 @@ int vxc_status_poll_submit(struct vxc_status_poll *poller, struct vxc_status_pol
     return VXC_OK;
 }
 
-static bool is_waiting(const struct vxc_status_poll_row *row)
+static bool has_request_in_flight(const struct vxc_status_poll_row *row)
 {
     return (row->is_pending || row->submitted > 0) && !row->must_reconnect;
 }
 
-static bool is_active(const struct vxc_status_poll *poller, const struct vxc_status_poll_row *row)
+static bool needs_socket_polling(const struct vxc_status_poll *poller,
+                                 const struct vxc_status_poll_row *row)
 {
-    return is_waiting(row) ||
+    return has_request_in_flight(row) ||
            (poller->is_continuous && row->client != NULL && !row->must_reconnect);
 }
 
@@ -328,7 +330,7 @@ void vxc_status_poll_dispatch(struct vxc_status_poll *poller)
 
     for (struct vxc_status_poll_row *row = poller->rows; row < poller->rows + poller->count;
          row++) {
-        if (!is_active(poller, row)) {
+        if (!needs_socket_polling(poller, row)) {
             continue;
         }
         poller->dispatching = row;
@@ -354,7 +356,7 @@ void vxc_status_poll_dispatch(struct vxc_status_poll *poller)
 bool vxc_status_poll_is_waiting(const struct vxc_status_poll *poller)
 {
     for (size_t i = 0; i < poller->count; i++) {
-        if (is_waiting(&poller->rows[i])) {
+        if (has_request_in_flight(&poller->rows[i])) {
             return true;
         }
     }
@@ -369,7 +371,7 @@ nfds_t vxc_status_poll_fds(const struct vxc_status_poll *poller, struct pollfd *
     for (size_t i = 0; i < poller->count; i++) {
         struct vxc_client *client = poller->rows[i].client;
 
-        if (is_active(poller, &poller->rows[i])) {
+        if (needs_socket_polling(poller, &poller->rows[i])) {
             const int64_t own_ms = vxc_client_timeout_ms(client);
             if (own_ms >= 0 && (*timeout_ms < 0 || own_ms < *timeout_ms)) {
                 *timeout_ms = own_ms;

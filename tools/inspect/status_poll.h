@@ -95,7 +95,8 @@ nfds_t vxc_status_poll_fds(const struct vxc_status_poll *poller, struct pollfd *
                            int64_t *timeout_ms);
 /* If the row is an endpoint that has responded, records its cluster id, which other nodes must
  * match. */
-void vxc_status_poll_learn_cluster(struct vxc_status_poll *poller, struct vxc_status_poll_row *row);
+void vxc_status_poll_learn_cluster_id(struct vxc_status_poll *poller,
+                                      struct vxc_status_poll_row *row);
 /* Closes the connection and cancels its requests. The row keeps its status and error. */
 void vxc_status_poll_disconnect(struct vxc_status_poll_row *row);
 

@@ -20,7 +20,7 @@ static const char uuid_header[] = "o:\xac\xed\0\x05sr\0\x0ejava.util.UUID"
                                   "\xbc\x99\x03\xf7\x98m\x85/\x02\0\x02"
                                   "J\0\x0cleastSigBitsJ\0\x0bmostSigBitsxp";
 
-struct type {
+struct java_type {
     char tag;
     const char *name;
     const char *problem; /* describes a payload that Java rejects */
@@ -28,7 +28,7 @@ struct type {
     int64_t max;
 };
 
-static const struct type types[] = {
+static const struct java_type types[] = {
     {'s', "String", "is not UTF-8", 0, 0},
     {'u', "String", "is UTF-16 with an odd length", 0, 0},
     {'l', "Long", "is not a 64-bit integer", INT64_MIN, INT64_MAX},
@@ -48,7 +48,7 @@ static const struct type types[] = {
     {VXC_VALUE_UUID, "java.util.UUID", NULL, 0, 0},
 };
 
-static const struct type *find_type(char tag)
+static const struct java_type *find_type(char tag)
 {
     for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {
         if (types[i].tag == tag) {
@@ -60,12 +60,12 @@ static const struct type *find_type(char tag)
 
 const char *vxc_value_tag_name(char tag)
 {
-    const struct type *type = find_type(tag);
+    const struct java_type *type = find_type(tag);
 
     return type == NULL ? NULL : type->name;
 }
 
-static bool is_named(struct vxc_slice name, const char *known)
+static bool equals_ignoring_case(struct vxc_slice name, const char *known)
 {
     return name.size == strlen(known) &&
            strncasecmp((const char *)name.data, known, name.size) == 0;
@@ -74,8 +74,8 @@ static bool is_named(struct vxc_slice name, const char *known)
 char vxc_value_tag_of(struct vxc_slice name)
 {
     for (const char *tag = VXC_VALUE_KEY_TAGS; *tag != '\0'; tag++) {
-        if (is_named(name, vxc_value_tag_name(*tag)) ||
-            (*tag == VXC_VALUE_UUID && is_named(name, "UUID"))) {
+        if (equals_ignoring_case(name, vxc_value_tag_name(*tag)) ||
+            (*tag == VXC_VALUE_UUID && equals_ignoring_case(name, "UUID"))) {
             return *tag;
         }
     }
@@ -103,7 +103,7 @@ static size_t skip(struct vxc_slice *text, const char *set, size_t count_max)
 }
 
 /* Accepts what Long.valueOf() does, within the range of the type. */
-static bool read_integer(const struct type *type, struct vxc_slice text, int64_t *number)
+static bool read_integer(const struct java_type *type, struct vxc_slice text, int64_t *number)
 {
     const bool negative = text.size > 0 && text.data[0] == '-';
     const uint64_t limit = negative ? 0 - (uint64_t)type->min : (uint64_t)type->max;
@@ -123,7 +123,7 @@ static bool read_integer(const struct type *type, struct vxc_slice text, int64_t
 }
 
 /* Accepts what Double.valueOf() does. */
-static bool is_real(struct vxc_slice text)
+static bool is_java_double_literal(struct vxc_slice text)
 {
     while (text.size > 0 && text.data[text.size - 1] <= ' ') {
         text.size--;
@@ -169,7 +169,7 @@ static bool split_class_name(struct vxc_value *value)
 }
 
 /* Reads the header of a Java serialization stream, and the name in its first class descriptor. */
-static bool read_stream_header(struct vxc_value *value)
+static bool read_java_serialization_header(struct vxc_value *value)
 {
     enum { TC_FIRST = 0x70, TC_CLASSDESC = 0x72, TC_LAST = 0x7e };
     struct vxc_reader r = vxc_reader(value->payload);
@@ -188,7 +188,7 @@ static bool read_stream_header(struct vxc_value *value)
     return vxc_reader_ok(&r);
 }
 
-static bool check_payload(const struct type *type, struct vxc_value *value)
+static bool check_payload(const struct java_type *type, struct vxc_value *value)
 {
     const struct vxc_slice payload = value->payload;
     int64_t number;
@@ -200,7 +200,7 @@ static bool check_payload(const struct type *type, struct vxc_value *value)
         return payload.size % 2 == 0;
     case 'd':
     case 'f':
-        return is_real(payload);
+        return is_java_double_literal(payload);
     case 't':
         return equals(payload, "true") || equals(payload, "false");
     case 'j':
@@ -209,7 +209,7 @@ static bool check_payload(const struct type *type, struct vxc_value *value)
     case 'k':
         return split_class_name(value);
     case 'o':
-        return read_stream_header(value);
+        return read_java_serialization_header(value);
     default:
         return type->max == 0 || read_integer(type, payload, &number);
     }
@@ -218,7 +218,7 @@ static bool check_payload(const struct type *type, struct vxc_value *value)
 struct vxc_value vxc_value_parse(struct vxc_slice bytes)
 {
     const bool has_colon = bytes.size >= VXC_VALUE_TAG_SIZE && bytes.data[1] == ':';
-    const struct type *type = has_colon ? find_type((char)bytes.data[0]) : NULL;
+    const struct java_type *type = has_colon ? find_type((char)bytes.data[0]) : NULL;
     struct vxc_value value = {.problem = "has no type tag", .payload = bytes};
 
     if (type != NULL && type->tag != VXC_VALUE_UUID) {
@@ -264,7 +264,7 @@ static void format_class_name(struct vxc_slice class_name, char name[VXC_VALUE_T
 
 const char *vxc_value_type(const struct vxc_value *value, char name[VXC_VALUE_TYPE_SIZE])
 {
-    const bool session = vxc_value_is_session(value);
+    const bool session = vxc_value_is_web_session(value);
 
     if (value->class_name.size > 0 && !session) {
         format_class_name(value->class_name, name);
@@ -272,17 +272,17 @@ const char *vxc_value_type(const struct vxc_value *value, char name[VXC_VALUE_TY
     }
     (void)snprintf(name, VXC_VALUE_TYPE_SIZE, "%s%s",
                    value->tag != 0 && value->problem != NULL ? "malformed " : "",
-                   session                         ? "web session"
-                   : value->tag != 0               ? vxc_value_tag_name(value->tag)
-                   : vxc_value_is_former_id(value) ? "former web session id"
-                                                   : "untagged");
+                   session                                  ? "web session"
+                   : value->tag != 0                        ? vxc_value_tag_name(value->tag)
+                   : vxc_value_is_retired_session_id(value) ? "former web session id"
+                                                            : "untagged");
     return name;
 }
 
 bool vxc_value_is_json(const struct vxc_value *value)
 {
     return (value->problem == NULL && (value->tag == 'j' || value->tag == 'a')) ||
-           vxc_value_is_session(value) || vxc_value_is_former_id(value);
+           vxc_value_is_web_session(value) || vxc_value_is_retired_session_id(value);
 }
 
 static int append_character(uint32_t point, struct vxc_buffer *out)
@@ -344,11 +344,11 @@ static int append_text(const struct vxc_value *value, size_t end, struct vxc_buf
     char size[32];
     int64_t unit;
 
-    if (vxc_value_is_session(value)) {
-        return vxc_value_session_text(value, end, out);
+    if (vxc_value_is_web_session(value)) {
+        return vxc_value_web_session_text(value, end, out);
     }
-    if (vxc_value_is_former_id(value)) {
-        return vxc_value_former_id_text(value, out);
+    if (vxc_value_is_retired_session_id(value)) {
+        return vxc_value_retired_session_id_text(value, out);
     }
     if (value->tag == VXC_VALUE_UUID) {
         return append_uuid_text(payload.data + payload.size - UUID_SIZE, out);
@@ -426,7 +426,7 @@ static int append_uuid(struct vxc_slice text, struct vxc_buffer *out)
     return text.size > 0 ? VXC_EINVAL : vxc_buffer_append(out, stored, sizeof stored);
 }
 
-static int append_payload(const struct type *type, struct vxc_slice text, bool element,
+static int append_payload(const struct java_type *type, struct vxc_slice text, bool element,
                           struct vxc_buffer *out)
 {
     struct vxc_value value = {.payload = text};
@@ -487,8 +487,8 @@ int vxc_value_key_prefix(char tag, struct vxc_slice typed, struct vxc_buffer *pr
                : rv;
 }
 
-bool vxc_value_next_key(struct vxc_slice typed, bool element, unsigned *position,
-                        struct vxc_buffer *key)
+bool vxc_value_next_candidate_key(struct vxc_slice typed, bool element, unsigned *position,
+                                  struct vxc_buffer *key)
 {
     int rv = VXC_EINVAL;
 

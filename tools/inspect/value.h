@@ -63,7 +63,7 @@ int vxc_value_key_prefix(char tag, struct vxc_slice typed, struct vxc_buffer *pr
 /* Iterates over the stored keys that a user may mean by `typed`: "color" is s:color, and "17" is
  * s:17, l:17, i:17 and so on. `typed` itself is not among them. *position is 0 before the first
  * call. Replaces the contents of *key. Returns false at the end, or if memory runs out. */
-bool vxc_value_next_key(struct vxc_slice typed, bool element, unsigned *position,
-                        struct vxc_buffer *key);
+bool vxc_value_next_candidate_key(struct vxc_slice typed, bool element, unsigned *position,
+                                  struct vxc_buffer *key);
 
 #endif

@@ -13,7 +13,7 @@
 #define LATEST_TIME_S 253402300799 /* the end of the year 9999 */
 
 /* The byte that precedes each value of a session. */
-enum session_type {
+enum session_value_tag {
     SESSION_LONG = 1,
     SESSION_INTEGER,
     SESSION_SHORT,
@@ -33,7 +33,7 @@ struct writer {
     int rv; /* the first failure */
 };
 
-struct header {
+struct web_session_header {
     struct vxc_slice id;
     int64_t timeout_ms;
     int64_t accessed_ms;
@@ -57,9 +57,9 @@ static struct vxc_slice take_bytes(struct vxc_reader *r)
     return vxc_reader_raw(r, (uint32_t)take_number(r, 4));
 }
 
-static struct header take_header(struct vxc_reader *r)
+static struct web_session_header take_header(struct vxc_reader *r)
 {
-    struct header header;
+    struct web_session_header header;
 
     header.id = take_bytes(r);
     header.timeout_ms = take_number(r, 8);
@@ -185,7 +185,7 @@ static bool put_value(struct writer *w, struct vxc_reader *r)
     }
 }
 
-bool vxc_value_is_session(const struct vxc_value *value)
+bool vxc_value_is_web_session(const struct vxc_value *value)
 {
     struct vxc_reader r = vxc_reader(value->payload);
 
@@ -194,10 +194,11 @@ bool vxc_value_is_session(const struct vxc_value *value)
            take_header(&r).count >= 0 && vxc_reader_ok(&r);
 }
 
-int vxc_value_session_text(const struct vxc_value *value, size_t size_max, struct vxc_buffer *out)
+int vxc_value_web_session_text(const struct vxc_value *value, size_t size_max,
+                               struct vxc_buffer *out)
 {
     struct vxc_reader r = vxc_reader(value->payload);
-    const struct header header = take_header(&r);
+    const struct web_session_header header = take_header(&r);
     struct writer w = {out, VXC_OK};
     char accessed[VXC_UTC_TEXT_SIZE] = "";
     bool complete = true;
@@ -227,7 +228,7 @@ int vxc_value_session_text(const struct vxc_value *value, size_t size_max, struc
     return w.rv;
 }
 
-bool vxc_value_is_former_id(const struct vxc_value *value)
+bool vxc_value_is_retired_session_id(const struct vxc_value *value)
 {
     struct vxc_reader r = vxc_reader(value->payload);
 
@@ -239,7 +240,7 @@ bool vxc_value_is_former_id(const struct vxc_value *value)
     return vxc_value_json_kind(successors) == '[' && vxc_value_json_kind(take_bytes(&r)) == '[';
 }
 
-int vxc_value_former_id_text(const struct vxc_value *value, struct vxc_buffer *out)
+int vxc_value_retired_session_id_text(const struct vxc_value *value, struct vxc_buffer *out)
 {
     struct vxc_reader r = vxc_reader(value->payload);
     struct writer w = {out, VXC_OK};

@@ -12,8 +12,8 @@
 static int parse_days(const struct vxc_cli *cli, unsigned *days)
 {
     uint64_t count;
-    const int rv =
-        vxc_cli_count(cli, VXC_OPTION_DAYS, 1, VXC_TLS_DAYS_MAX, VXC_TLS_DAYS_DEFAULT, &count);
+    const int rv = vxc_cli_parse_count(cli, VXC_OPTION_DAYS, 1, VXC_TLS_DAYS_MAX,
+                                       VXC_TLS_DAYS_DEFAULT, &count);
 
     *days = (unsigned)count;
     return rv;
@@ -54,7 +54,7 @@ static int run_init(struct vxc_cli *cli)
 
 static int run_issue(struct vxc_cli *cli)
 {
-    struct vxc_tls_issue issue = {.wants_new_key = vxc_cli_has(cli, VXC_OPTION_NEW_KEY)};
+    struct vxc_tls_issue_request issue = {.wants_new_key = vxc_cli_has(cli, VXC_OPTION_NEW_KEY)};
     struct vxc_error err = {0};
     int rv = parse_days(cli, &issue.days);
 
@@ -128,7 +128,7 @@ static int run_show(struct vxc_cli *cli)
     int rv;
 
     vxc_out_begin(&cli->out, columns);
-    rv = vxc_tls_describe(cli->argv[0], cli, show_certificate, &err);
+    rv = vxc_tls_describe_certificates(cli->argv[0], cli, show_certificate, &err);
     if (rv != 0) {
         return fail(cli, rv, &err);
     }
@@ -139,7 +139,7 @@ static int run_show(struct vxc_cli *cli)
 /* ---- vxc cert refuse: revoking a certificate ---- */
 
 /* The leaf certificate comes first in its file, before its issuers. */
-static void keep_first(void *data, const struct vxc_tls_certificate *cert)
+static void keep_first_certificate(void *data, const struct vxc_tls_certificate *cert)
 {
     struct vxc_tls_certificate *first = data;
 
@@ -148,7 +148,7 @@ static void keep_first(void *data, const struct vxc_tls_certificate *cert)
     }
 }
 
-static bool has_name(const struct vxc_tls_certificate *cert, const char *name)
+static bool certificate_has_name(const struct vxc_tls_certificate *cert, const char *name)
 {
     char all[sizeof cert->names + 2];
     char word[sizeof cert->names + 2];
@@ -169,16 +169,18 @@ static int confirm_revocation(struct vxc_cli *cli, const struct vxc_tls_certific
     struct vxc_tls_certificate own = {.file = NULL};
     char question[256];
 
-    if (has_name(cert, VXC_TLS_NODE_NAME) || (node_name != NULL && has_name(cert, node_name))) {
+    if (certificate_has_name(cert, VXC_TLS_NODE_NAME) ||
+        (node_name != NULL && certificate_has_name(cert, node_name))) {
         vxc_cli_warn("this is a node certificate: clients still trust it, and nodes can no longer "
                      "query each other with its key; to revoke it fully, replace the CA");
     }
-    if (has_name(cert, "client.vxc.internal")) {
+    if (certificate_has_name(cert, "client.vxc.internal")) {
         vxc_cli_warn(
             "applications that share this certificate are rejected even with a valid token");
     }
     if (vxc_cli_has(cli, VXC_OPTION_YES) || own_dir == NULL ||
-        vxc_tls_describe(own_dir, &own, keep_first, NULL) != 0 || strcmp(own.key, cert->key) != 0) {
+        vxc_tls_describe_certificates(own_dir, &own, keep_first_certificate, NULL) != 0 ||
+        strcmp(own.key, cert->key) != 0) {
         return 0;
     }
     if (strcmp(own.fingerprint, cert->fingerprint) == 0 && !vxc_cli_can_prompt()) {
@@ -199,7 +201,7 @@ static int send_revocation(struct vxc_cli *cli, const char *name, const char *ke
     char key_name[sizeof VXC_USER_KEY_PREFIX + VXC_TLS_FINGERPRINT_TEXT_SIZE];
     struct vxc_buffer list = {0};
     struct vxc_reply reply = {0};
-    int rv = vxc_cli_client(cli);
+    int rv = vxc_cli_ensure_client(cli);
 
     if (rv != 0) {
         return rv;
@@ -225,10 +227,10 @@ static int send_revocation(struct vxc_cli *cli, const char *name, const char *ke
     return rv;
 }
 
-static void record_revocation(struct vxc_cli *cli, const char *key)
+static void record_revoked_key(struct vxc_cli *cli, const char *key)
 {
     struct vxc_error err = {0};
-    const int rv = vxc_tls_authority_record_refusal(cli->argv[0], key, &err);
+    const int rv = vxc_tls_authority_record_refused_key(cli->argv[0], key, &err);
 
     if (rv != 0 && rv != VXC_ENOTFOUND) {
         vxc_cli_warn("cannot record the revoked key: %s", err.text);
@@ -240,13 +242,13 @@ static void record_revocation(struct vxc_cli *cli, const char *key)
     }
 }
 
-static int run_refuse(struct vxc_cli *cli)
+static int run_refuse_certificate(struct vxc_cli *cli)
 {
     char name[sizeof VXC_USER_REVOKED_PREFIX + VXC_TLS_FINGERPRINT_TEXT_SIZE];
     struct vxc_tls_certificate first = {.file = NULL};
     struct vxc_error err = {0};
     int without_key = 0;
-    int rv = vxc_tls_describe(cli->argv[0], &first, keep_first, &err);
+    int rv = vxc_tls_describe_certificates(cli->argv[0], &first, keep_first_certificate, &err);
 
     if (rv != 0) {
         return fail(cli, rv, &err);
@@ -263,7 +265,7 @@ static int run_refuse(struct vxc_cli *cli)
     if (rv != 0) {
         return rv;
     }
-    record_revocation(cli, first.key);
+    record_revoked_key(cli, first.key);
     if (without_key == VXC_ECONFLICT) {
         vxc_cli_print_message(
             cli, "the certificate's key is already revoked by another entry in vxc user list: %s%s",
@@ -319,7 +321,7 @@ const struct vxc_cli_command vxc_cert_commands[] = {
      .example = "vxc cert refuse certs/shop-app/tls.crt",
      .args_min = 1,
      .args_max = 1,
-     .run = run_refuse},
+     .run = run_refuse_certificate},
     {.name = "provision",
      .arguments = "DIR PLAN",
      .help = "create the Helm chart's Kubernetes Secrets",

@@ -132,7 +132,7 @@ static const char *connection_advice(const struct vxc_cli *cli, int code,
 }
 
 /* The remedy; NULL if the message already has one. */
-static const char *advice(const struct vxc_cli *cli, int code, int status)
+static const char *error_advice(const struct vxc_cli *cli, int code, int status)
 {
     const enum vxc_failure_cause cause = vxc_client_failure_cause(cli->client, code);
 
@@ -163,7 +163,7 @@ static const char *advice(const struct vxc_cli *cli, int code, int status)
 int vxc_cli_fail_code(const struct vxc_cli *cli, int code, const char *text)
 {
     const int status = vxc_cli_exit_status(cli, code);
-    const char *remedy = cli->quiet ? NULL : advice(cli, code, status);
+    const char *remedy = cli->quiet ? NULL : error_advice(cli, code, status);
 
     (void)vxc_cli_fail(cli, status, "%s", text[0] != '\0' ? text : vxc_strerror(code));
     if (remedy != NULL) {
@@ -177,7 +177,7 @@ int vxc_cli_fail_code(const struct vxc_cli *cli, int code, const char *text)
 
 /* ---- options of commands ---- */
 
-const char *vxc_cli_explicit(const struct vxc_cli *cli, enum vxc_option_id id)
+const char *vxc_cli_explicit_option(const struct vxc_cli *cli, enum vxc_option_id id)
 {
     for (int i = cli->given_count - 1; i >= 0 && cli->given_options[i].origin != VXC_ORIGIN_SHELL;
          i--) {
@@ -188,8 +188,8 @@ const char *vxc_cli_explicit(const struct vxc_cli *cli, enum vxc_option_id id)
     return NULL;
 }
 
-int vxc_cli_count(const struct vxc_cli *cli, enum vxc_option_id id, uint64_t min, uint64_t max,
-                  uint64_t fallback, uint64_t *count)
+int vxc_cli_parse_count(const struct vxc_cli *cli, enum vxc_option_id id, uint64_t min,
+                        uint64_t max, uint64_t fallback, uint64_t *count)
 {
     const char *text = cli->value[id];
 
@@ -207,7 +207,8 @@ int vxc_cli_count(const struct vxc_cli *cli, enum vxc_option_id id, uint64_t min
     return 0;
 }
 
-int vxc_cli_time(const struct vxc_cli *cli, enum vxc_option_id id, uint64_t fallback, uint64_t *ms)
+int vxc_cli_parse_duration(const struct vxc_cli *cli, enum vxc_option_id id, uint64_t fallback,
+                           uint64_t *ms)
 {
     const char *text = cli->value[id];
 
@@ -220,10 +221,11 @@ int vxc_cli_time(const struct vxc_cli *cli, enum vxc_option_id id, uint64_t fall
     return 0;
 }
 
-int vxc_cli_lease(const struct vxc_cli *cli, uint32_t *lease_ms)
+int vxc_cli_parse_lease(const struct vxc_cli *cli, uint32_t *lease_ms)
 {
     uint64_t ms;
-    const int rv = vxc_cli_time(cli, VXC_OPTION_LEASE, VXC_SESSION_TIMEOUT_MS_DEFAULT, &ms);
+    const int rv =
+        vxc_cli_parse_duration(cli, VXC_OPTION_LEASE, VXC_SESSION_TIMEOUT_MS_DEFAULT, &ms);
 
     if (rv != 0) {
         return rv;
@@ -280,7 +282,7 @@ void vxc_cli_on_notice(void *data, const struct vxc_notice *notice)
     }
 }
 
-int vxc_cli_client(struct vxc_cli *cli)
+int vxc_cli_ensure_client(struct vxc_cli *cli)
 {
     struct vxc_client_options options = vxc_client_options();
     int rv;
@@ -326,7 +328,7 @@ unsigned vxc_cli_read_flags(const struct vxc_cli *cli)
 int vxc_cli_call(struct vxc_cli *cli, const struct vxc_request *request, struct vxc_reply *reply)
 {
     struct vxc_request sent = *request;
-    int rv = vxc_cli_client(cli);
+    int rv = vxc_cli_ensure_client(cli);
 
     if (rv != 0) {
         return rv;
@@ -358,10 +360,10 @@ int vxc_cli_status_number(struct vxc_cli *cli, const char *name, uint64_t *numbe
     return rv;
 }
 
-int vxc_cli_session(struct vxc_cli *cli, uint32_t timeout_ms)
+int vxc_cli_open_session(struct vxc_cli *cli, uint32_t timeout_ms)
 {
     char name[96];
-    int rv = vxc_cli_client(cli);
+    int rv = vxc_cli_ensure_client(cli);
 
     if (rv != 0) {
         return rv;
@@ -414,7 +416,7 @@ int vxc_cli_confirm(struct vxc_cli *cli)
 
 /* ---- input ---- */
 
-static int new_input(struct vxc_cli *cli, struct vxc_buffer **input)
+static int reserve_input_buffer(struct vxc_cli *cli, struct vxc_buffer **input)
 {
     if (cli->inputs_count == sizeof cli->inputs / sizeof cli->inputs[0]) {
         return vxc_cli_fail(cli, VXC_EXIT_USAGE, "too many values read from files");
@@ -431,7 +433,7 @@ static struct vxc_bytes bytes_of(const struct vxc_buffer *input)
 static int read_stream(struct vxc_cli *cli, FILE *file, const char *name, struct vxc_bytes *bytes)
 {
     struct vxc_buffer *input = NULL;
-    const int rv = new_input(cli, &input);
+    const int rv = reserve_input_buffer(cli, &input);
     size_t got;
 
     if (rv != 0) {
@@ -472,8 +474,8 @@ int vxc_cli_read_file(struct vxc_cli *cli, const char *path, struct vxc_bytes *b
     return rv;
 }
 
-int vxc_cli_bytes(struct vxc_cli *cli, const char *argument, bool base64, bool allow_stdin,
-                  struct vxc_bytes *bytes)
+int vxc_cli_argument_bytes(struct vxc_cli *cli, const char *argument, bool base64, bool allow_stdin,
+                           struct vxc_bytes *bytes)
 {
     struct vxc_buffer *input = NULL;
     int rv;
@@ -485,7 +487,7 @@ int vxc_cli_bytes(struct vxc_cli *cli, const char *argument, bool base64, bool a
         *bytes = vxc_text(argument);
         return 0;
     }
-    rv = new_input(cli, &input);
+    rv = reserve_input_buffer(cli, &input);
     if (rv != 0) {
         return rv;
     }

@@ -163,7 +163,7 @@ extern const struct vxc_option vxc_options[VXC_OPTIONS_COUNT];
 struct vxc_cli;
 
 /* How a reply is printed, and its exit status. */
-enum vxc_show {
+enum vxc_show_reply_format {
     VXC_SHOW_VALUE,      /* the value; exit 1 if absent */
     VXC_SHOW_OLD,        /* with --old, the previous value */
     VXC_SHOW_REMOVED,    /* like VXC_SHOW_OLD, but exit 1 if absent */
@@ -206,7 +206,7 @@ struct vxc_cli_command {
     int operation;    /* enum vxc_operation */
     /* per argument: n name, k key, v value, x expected, d number, D expected number, i id */
     const char *fields;
-    enum vxc_show show;
+    enum vxc_show_reply_format show;
     bool destructive;
     /* marks a command with a `run` function as read-only, which allows --max-staleness */
     bool only_reads;
@@ -218,7 +218,7 @@ struct vxc_cli_command {
 };
 
 /* What --namespace means to the commands of a family. */
-enum vxc_scope {
+enum vxc_namespace_scope {
     VXC_SCOPE_CLUSTER, /* ignored: they concern the whole cluster, or no cluster */
     VXC_SCOPE_DATA,    /* they work in the namespace; a write creates it */
     VXC_SCOPE_FILTER,  /* filters the results, never creates it; absent or "*" = all */
@@ -226,14 +226,14 @@ enum vxc_scope {
 };
 
 /* Where an option was given. */
-enum vxc_origin {
+enum vxc_option_origin {
     VXC_ORIGIN_SHELL, /* inherited from `vxc shell` */
     VXC_ORIGIN_BEFORE_COMMAND,
     VXC_ORIGIN_AFTER_COMMAND,
 };
 
 /* The headings of `vxc help`. */
-enum vxc_group {
+enum vxc_help_group {
     VXC_GROUP_DATA,
     VXC_GROUP_CLIENTS,
     VXC_GROUP_CLUSTER,
@@ -242,16 +242,16 @@ enum vxc_group {
     VXC_GROUP_TOOL,
 };
 
-struct vxc_family {
+struct vxc_command_family {
     const char *name;
     const char *help;
     const struct vxc_cli_command *commands; /* a single command named "" means no subcommands */
-    enum vxc_scope scope;
-    enum vxc_group group; /* the families of a group are adjacent in vxc_families */
+    enum vxc_namespace_scope scope;
+    enum vxc_help_group group; /* the families of a group are adjacent in vxc_families */
 };
 
 struct vxc_cli {
-    const struct vxc_family *family;
+    const struct vxc_command_family *family;
     const struct vxc_cli_command *command;
     int argc; /* arguments of the command */
     char **argv;
@@ -260,7 +260,7 @@ struct vxc_cli {
     struct vxc_given_option {
         enum vxc_option_id id;
         const char *value;
-        enum vxc_origin origin;
+        enum vxc_option_origin origin;
     } * given_options; /* options with values, in order, including repetitions */
     int given_count;
 
@@ -277,9 +277,9 @@ struct vxc_cli {
     struct vxc_context_selection *selection; /* NULL if no context is selected */
     struct vxc_reply last_reply;             /* freed by the next call or on exit */
     char endpoints[1024];
-    bool precedes_embedded; /* the endpoints are from ./vxc-data or the installed node (local.h) */
-    char label[256];        /* "map put greetings", for messages */
-    void *data;             /* passed to on_notice */
+    bool uses_local_node; /* the endpoints are from ./vxc-data or the installed node (local.h) */
+    char label[256];      /* "map put greetings", for messages */
+    void *data;           /* passed to on_notice */
     void (*on_notice)(void *data,
                       const struct vxc_notice *notice); /* set before the client is created */
     struct vxc_buffer inputs[4]; /* values read from files, decoded keys; freed at the end */
@@ -299,7 +299,7 @@ static inline bool vxc_command_accepts(const struct vxc_cli_command *command, si
 }
 
 /* The option's value on this command line; NULL if absent or inherited. */
-const char *vxc_cli_explicit(const struct vxc_cli *cli, enum vxc_option_id id);
+const char *vxc_cli_explicit_option(const struct vxc_cli *cli, enum vxc_option_id id);
 
 /* ---- messages; all go to stderr and begin with "vxc: " ---- */
 
@@ -318,15 +318,16 @@ int vxc_cli_exit_status(const struct vxc_cli *cli, int code);
 
 /* ---- option values: return 0, or VXC_EXIT_USAGE after a message ---- */
 
-int vxc_cli_count(const struct vxc_cli *cli, enum vxc_option_id id, uint64_t min, uint64_t max,
-                  uint64_t fallback, uint64_t *count);
-int vxc_cli_time(const struct vxc_cli *cli, enum vxc_option_id id, uint64_t fallback, uint64_t *ms);
-int vxc_cli_lease(const struct vxc_cli *cli, uint32_t *lease_ms);
+int vxc_cli_parse_count(const struct vxc_cli *cli, enum vxc_option_id id, uint64_t min,
+                        uint64_t max, uint64_t fallback, uint64_t *count);
+int vxc_cli_parse_duration(const struct vxc_cli *cli, enum vxc_option_id id, uint64_t fallback,
+                           uint64_t *ms);
+int vxc_cli_parse_lease(const struct vxc_cli *cli, uint32_t *lease_ms);
 
 /* ---- the connection ---- */
 
 /* Creates the client, without a connection yet. Returns 0, or an exit status after a message. */
-int vxc_cli_client(struct vxc_cli *cli);
+int vxc_cli_ensure_client(struct vxc_cli *cli);
 /* The notice callback for every client of a command. */
 void vxc_cli_on_notice(void *cli, const struct vxc_notice *notice);
 /* Sends a request and waits for the reply, which stays valid until the next call. Returns 0, or an
@@ -336,7 +337,7 @@ int vxc_cli_call(struct vxc_cli *cli, const struct vxc_request *request, struct 
 unsigned vxc_cli_read_flags(const struct vxc_cli *cli);
 /* Reads a number from the node's status; 0 if absent. Returns like vxc_cli_call(). */
 int vxc_cli_status_number(struct vxc_cli *cli, const char *name, uint64_t *number);
-int vxc_cli_session(struct vxc_cli *cli, uint32_t timeout_ms);
+int vxc_cli_open_session(struct vxc_cli *cli, uint32_t timeout_ms);
 /* Prompts for confirmation on a terminal, else requires --yes. Returns 0 or an exit status. */
 int vxc_cli_confirm(struct vxc_cli *cli);
 /* Whether stdin and stderr are terminals. */
@@ -349,7 +350,7 @@ int vxc_cli_prompt(const struct vxc_cli *cli, const char *question);
 bool vxc_cli_poll(struct vxc_cli *cli, int fd, int64_t timeout_ms);
 /* Redirects SIGINT, SIGTERM, SIGHUP (unless ignored) and `extra_signal` (0 = none) to a
  * signalfd. */
-int vxc_cli_signals(struct vxc_cli *cli, int extra_signal, int *fd);
+int vxc_cli_open_signal_fd(struct vxc_cli *cli, int extra_signal, int *fd);
 /* Whether the signal is ignored, as SIGHUP is under nohup. */
 bool vxc_cli_signal_is_ignored(int number);
 
@@ -357,17 +358,17 @@ bool vxc_cli_signal_is_ignored(int number);
 
 /* Converts an argument to bytes: literally, from base64, or from stdin for "-". The bytes stay
  * valid until the command finishes. */
-int vxc_cli_bytes(struct vxc_cli *cli, const char *argument, bool base64, bool allow_stdin,
-                  struct vxc_bytes *bytes);
+int vxc_cli_argument_bytes(struct vxc_cli *cli, const char *argument, bool base64, bool allow_stdin,
+                           struct vxc_bytes *bytes);
 int vxc_cli_read_file(struct vxc_cli *cli, const char *path, struct vxc_bytes *bytes);
 
 /* ---- single-request commands (simple.c) ---- */
 
-int vxc_cli_run_simple(struct vxc_cli *cli);
+int vxc_cli_run_single_request(struct vxc_cli *cli);
 /* Prints a listing (listing.c). With `namespace_missing`, prints no rows and sends no request. */
 int vxc_cli_list(struct vxc_cli *cli, const struct vxc_request *request, bool namespace_missing);
 /* Prints the log index of a write, in JSON output only. */
-void vxc_cli_show_done(struct vxc_cli *cli, const struct vxc_reply *reply);
+void vxc_cli_show_write_index(struct vxc_cli *cli, const struct vxc_reply *reply);
 /* Prints one number, which JSON output calls `name`. */
 void vxc_cli_show_number(struct vxc_cli *cli, const char *name, int64_t number);
 typedef void (*vxc_cli_row_cb)(struct vxc_cli *cli, struct vxc_bytes first,
@@ -375,19 +376,20 @@ typedef void (*vxc_cli_row_cb)(struct vxc_cli *cli, struct vxc_bytes first,
 typedef bool (*vxc_cli_select_cb)(struct vxc_cli *cli, void *data, struct vxc_bytes first,
                                   struct vxc_bytes second);
 /* Reads pages of rows and calls on_row for each, until --limit is reached. */
-int vxc_cli_pages(struct vxc_cli *cli, struct vxc_request *request, vxc_cli_row_cb on_row);
-/* Like vxc_cli_pages(), but only rows that `select` accepts count toward --limit. */
+int vxc_cli_for_each_row(struct vxc_cli *cli, struct vxc_request *request, vxc_cli_row_cb on_row);
+/* Like vxc_cli_for_each_row(), but only rows that `select` accepts count toward --limit. */
 int vxc_cli_select_rows(struct vxc_cli *cli, struct vxc_request *request, void *data,
                         vxc_cli_select_cb select);
 
 /* ---- running and help (parse.c, help.c) ---- */
 
-extern const struct vxc_family vxc_families[]; /* terminated by a NULL name */
-const struct vxc_family *vxc_family_find(const char *name);
-const struct vxc_cli_command *vxc_command_find(const struct vxc_family *family, const char *name);
+extern const struct vxc_command_family vxc_families[]; /* terminated by a NULL name */
+const struct vxc_command_family *vxc_family_find(const char *name);
+const struct vxc_cli_command *vxc_command_find(const struct vxc_command_family *family,
+                                               const char *name);
 void vxc_help_program(FILE *file);
-void vxc_help_family(FILE *file, const struct vxc_family *family);
-void vxc_help_command(FILE *file, const struct vxc_family *family,
+void vxc_help_family(FILE *file, const struct vxc_command_family *family);
+void vxc_help_command(FILE *file, const struct vxc_command_family *family,
                       const struct vxc_cli_command *command);
 /* Fills in the command, options and arguments; cli->argv and cli->given_options must hold argc
  * elements. Returns 0, or VXC_EXIT_USAGE after a message. cli->command is NULL if the line names

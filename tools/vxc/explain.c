@@ -19,12 +19,12 @@ enum {
     COLUMNS = 80 /* width of wrapped text */
 };
 
-struct matches {
-    const struct vxc_explanation *rows[MATCHES_MAX];
+struct explanation_matches {
+    const struct vxc_catalogue_entry *rows[MATCHES_MAX];
     size_t count;
 };
 
-static void add_match(struct matches *matches, const struct vxc_explanation *row)
+static void add_match(struct explanation_matches *matches, const struct vxc_catalogue_entry *row)
 {
     for (size_t i = 0; i < matches->count; i++) {
         if (matches->rows[i] == row) {
@@ -39,7 +39,7 @@ static void add_match(struct matches *matches, const struct vxc_explanation *row
 /* ---- names ---- */
 
 /* Converts a name to lowercase words joined by "_", without "vxc_". */
-static void normalize(const char *text, size_t size, char name[NAME_SIZE])
+static void normalize_name(const char *text, size_t size, char name[NAME_SIZE])
 {
     size_t used = 0;
 
@@ -61,17 +61,17 @@ static void normalize(const char *text, size_t size, char name[NAME_SIZE])
     }
 }
 
-static void normalized_name_of(const struct vxc_explanation *row, char name[NAME_SIZE])
+static void normalized_name_of(const struct vxc_catalogue_entry *row, char name[NAME_SIZE])
 {
     char text[NAME_SIZE];
 
-    (void)snprintf(text, sizeof text, row->topic == VXC_TOPIC_EXIT ? "%s %d" : "%s", row->name,
+    (void)snprintf(text, sizeof text, row->kind == VXC_CATALOGUE_EXIT ? "%s %d" : "%s", row->name,
                    row->number);
-    normalize(text, strlen(text), name);
+    normalize_name(text, strlen(text), name);
 }
 
 /* Matches "ebusy", "busy", or the error's text, such as "no_space". */
-static bool matches_name(const struct vxc_explanation *row, const char *name)
+static bool matches_name(const struct vxc_catalogue_entry *row, const char *name)
 {
     char own[NAME_SIZE];
 
@@ -79,21 +79,21 @@ static bool matches_name(const struct vxc_explanation *row, const char *name)
     if (strcmp(own, name) == 0) {
         return true;
     }
-    if (row->topic != VXC_TOPIC_ERROR) {
+    if (row->kind != VXC_CATALOGUE_ERROR) {
         return false;
     }
     if (strcmp(own + 1, name) == 0) {
         return true;
     }
-    normalize(row->text, strlen(row->text), own);
+    normalize_name(row->text, strlen(row->text), own);
     return strcmp(own, name) == 0;
 }
 
-static void find_name(const char *text, size_t size, struct matches *matches)
+static void find_by_name(const char *text, size_t size, struct explanation_matches *matches)
 {
     char name[NAME_SIZE];
 
-    normalize(text, size, name);
+    normalize_name(text, size, name);
     for (size_t i = 0; name[0] != '\0' && i < vxc_catalogue_count; i++) {
         if (matches_name(&vxc_catalogue[i], name)) {
             add_match(matches, &vxc_catalogue[i]);
@@ -102,13 +102,14 @@ static void find_name(const char *text, size_t size, struct matches *matches)
 }
 
 /* An error matches with or without its sign. */
-static void find_number(int64_t number, struct matches *matches)
+static void find_by_number(int64_t number, struct explanation_matches *matches)
 {
     for (size_t i = 0; i < vxc_catalogue_count; i++) {
-        const struct vxc_explanation *row = &vxc_catalogue[i];
+        const struct vxc_catalogue_entry *row = &vxc_catalogue[i];
 
-        if ((row->topic == VXC_TOPIC_EXIT && row->number == number) ||
-            (row->topic == VXC_TOPIC_ERROR && (row->number == number || row->number == -number))) {
+        if ((row->kind == VXC_CATALOGUE_EXIT && row->number == number) ||
+            (row->kind == VXC_CATALOGUE_ERROR &&
+             (row->number == number || row->number == -number))) {
             add_match(matches, row);
         }
     }
@@ -152,7 +153,7 @@ static bool is_level(const struct word *word)
 }
 
 /* The event name follows the log level and has up to three words. */
-static void find_event(const struct word *words, size_t count, struct matches *matches)
+static void find_event(const struct word *words, size_t count, struct explanation_matches *matches)
 {
     size_t at = 0;
 
@@ -164,12 +165,13 @@ static void find_event(const struct word *words, size_t count, struct matches *m
     for (size_t length = 3; length > 0 && matches->count == 0; length--) {
         if (at + length <= count) {
             const struct word *last = &words[at + length - 1];
-            find_name(words[at].text, (size_t)(last->text - words[at].text) + last->size, matches);
+            find_by_name(words[at].text, (size_t)(last->text - words[at].text) + last->size,
+                         matches);
         }
     }
 }
 
-static void find_in_line(const char *line, struct matches *matches)
+static void find_in_line(const char *line, struct explanation_matches *matches)
 {
     struct word words[WORDS_MAX];
     const size_t count = split(line, words);
@@ -177,7 +179,7 @@ static void find_in_line(const char *line, struct matches *matches)
     find_event(words, count, matches);
     for (size_t i = 0; i < count; i++) {
         for (size_t j = 0; j < vxc_catalogue_count; j++) {
-            if (vxc_catalogue[j].topic == VXC_TOPIC_ERROR &&
+            if (vxc_catalogue[j].kind == VXC_CATALOGUE_ERROR &&
                 is_word(&words[i], vxc_catalogue[j].name)) {
                 add_match(matches, &vxc_catalogue[j]);
             }
@@ -185,15 +187,15 @@ static void find_in_line(const char *line, struct matches *matches)
     }
 }
 
-static void find(const char *text, struct matches *matches)
+static void find_explanations(const char *text, struct explanation_matches *matches)
 {
     int64_t number;
 
     if (vxc_text_i64(text, &number) == VXC_OK) {
-        find_number(number, matches);
+        find_by_number(number, matches);
         return;
     }
-    find_name(text, strlen(text), matches);
+    find_by_name(text, strlen(text), matches);
     if (matches->count == 0 && strpbrk(text, " {") != NULL) {
         find_in_line(text, matches);
     }
@@ -201,7 +203,7 @@ static void find(const char *text, struct matches *matches)
 
 /* ---- no match ---- */
 
-static int fail_unknown(const struct vxc_cli *cli, const char *text)
+static int fail_no_explanation(const struct vxc_cli *cli, const char *text)
 {
     char names[WORDS_MAX][NAME_SIZE];
     const char *words[WORDS_MAX];
@@ -211,14 +213,14 @@ static int fail_unknown(const struct vxc_cli *cli, const char *text)
     size_t count = 0;
 
     for (size_t i = 0; i < vxc_catalogue_count && count < WORDS_MAX; i++) {
-        if (vxc_catalogue[i].topic != VXC_TOPIC_EXIT) {
+        if (vxc_catalogue[i].kind != VXC_CATALOGUE_EXIT) {
             normalized_name_of(&vxc_catalogue[i], names[count]);
             words[count] = names[count];
             count++;
         }
     }
-    normalize(text, strlen(text), name);
-    suggestion = name[0] == '\0' ? NULL : vxc_text_suggest(name, words, count);
+    normalize_name(text, strlen(text), name);
+    suggestion = name[0] == '\0' ? NULL : vxc_text_suggest_spelling(name, words, count);
     if (vxc_text_escape(&shown, vxc_slice_of_string(text)) == VXC_OK) {
         (void)vxc_cli_fail(cli, VXC_EXIT_FALSE, "unknown error code, event or exit status \"%.*s\"",
                            (int)(shown.size < 200 ? shown.size : 200), (const char *)shown.data);
@@ -237,16 +239,16 @@ static int fail_unknown(const struct vxc_cli *cli, const char *text)
 
 /* ---- output ---- */
 
-static const char *topic_of(const struct vxc_explanation *row)
+static const char *topic_of(const struct vxc_catalogue_entry *row)
 {
     static const char *const topics[] = {"error", "event", "exit"};
 
-    return topics[row->topic];
+    return topics[row->kind];
 }
 
-static void put_number(struct vxc_out *out, const struct vxc_explanation *row)
+static void put_number(struct vxc_out *out, const struct vxc_catalogue_entry *row)
 {
-    if (row->topic == VXC_TOPIC_EVENT) {
+    if (row->kind == VXC_CATALOGUE_EVENT) {
         vxc_out_null(out);
     } else {
         vxc_out_i64(out, row->number);
@@ -263,20 +265,21 @@ static void put_text_or_null(struct vxc_out *out, bool is_present, const char *t
 }
 
 /* Prints all fields, for programs. */
-static void put_rows(struct vxc_out *out, const struct vxc_explanation *const *rows, size_t count)
+static void put_rows(struct vxc_out *out, const struct vxc_catalogue_entry *const *rows,
+                     size_t count)
 {
     static const char *const columns[] = {"topic", "name",  "number", "text", "level",
                                           "over",  "means", "remedy", NULL};
 
     vxc_out_begin(out, columns);
     for (size_t i = 0; i < count; i++) {
-        const struct vxc_explanation *row = rows[i];
+        const struct vxc_catalogue_entry *row = rows[i];
 
         vxc_out_text(out, topic_of(row));
         vxc_out_text(out, row->name);
         put_number(out, row);
-        put_text_or_null(out, row->topic == VXC_TOPIC_ERROR, row->text);
-        put_text_or_null(out, row->topic == VXC_TOPIC_EVENT, row->text);
+        put_text_or_null(out, row->kind == VXC_CATALOGUE_ERROR, row->text);
+        put_text_or_null(out, row->kind == VXC_CATALOGUE_EVENT, row->text);
         put_text_or_null(out, true, row->recovery_event);
         vxc_out_text(out, row->meaning);
         put_text_or_null(out, true, row->remedy);
@@ -286,7 +289,8 @@ static void put_rows(struct vxc_out *out, const struct vxc_explanation *const *r
 }
 
 /* Prints a one-line summary per row. */
-static void put_list(struct vxc_out *out, const struct vxc_explanation *const *rows, size_t count)
+static void put_list(struct vxc_out *out, const struct vxc_catalogue_entry *const *rows,
+                     size_t count)
 {
     static const char *const columns[] = {"topic", "name", "number", "means", NULL};
 
@@ -327,18 +331,18 @@ static void put_wrapped(struct vxc_out *out, const char *label, const char *text
     vxc_out_plain(out, vxc_slice_of_string(column > 0 ? "\n" : ""));
 }
 
-static void put_explanation(struct vxc_out *out, const struct vxc_explanation *row)
+static void put_explanation(struct vxc_out *out, const struct vxc_catalogue_entry *row)
 {
     char head[160];
 
-    switch (row->topic) {
-    case VXC_TOPIC_ERROR:
+    switch (row->kind) {
+    case VXC_CATALOGUE_ERROR:
         (void)snprintf(head, sizeof head, "%s (error %d): %s\n", row->name, row->number, row->text);
         break;
-    case VXC_TOPIC_EVENT:
+    case VXC_CATALOGUE_EVENT:
         (void)snprintf(head, sizeof head, "%s (event, %s)\n", row->name, row->text);
         break;
-    case VXC_TOPIC_EXIT:
+    case VXC_CATALOGUE_EXIT:
         (void)snprintf(head, sizeof head, "%s exit status %d\n", row->name, row->number);
         break;
     }
@@ -350,7 +354,7 @@ static void put_explanation(struct vxc_out *out, const struct vxc_explanation *r
 
 static int list_all(struct vxc_cli *cli)
 {
-    const struct vxc_explanation **rows = calloc(vxc_catalogue_count, sizeof *rows);
+    const struct vxc_catalogue_entry **rows = calloc(vxc_catalogue_count, sizeof *rows);
 
     if (rows == NULL) {
         return vxc_cli_fail_code(cli, VXC_ENOMEM, vxc_strerror(VXC_ENOMEM));
@@ -370,7 +374,7 @@ static int list_all(struct vxc_cli *cli)
 static int run(struct vxc_cli *cli)
 {
     struct vxc_buffer text = {0};
-    struct matches matches = {0};
+    struct explanation_matches matches = {0};
     int rv = VXC_OK;
 
     if (cli->argc == 0) {
@@ -385,9 +389,9 @@ static int run(struct vxc_cli *cli)
         vxc_buffer_free(&text);
         return vxc_cli_fail_code(cli, rv, vxc_strerror(rv));
     }
-    find((const char *)text.data, &matches);
+    find_explanations((const char *)text.data, &matches);
     if (matches.count == 0) {
-        rv = fail_unknown(cli, (const char *)text.data);
+        rv = fail_no_explanation(cli, (const char *)text.data);
     } else if (vxc_cli_has(cli, VXC_OPTION_OUTPUT)) {
         put_rows(&cli->out, matches.rows, matches.count);
     } else {

@@ -28,7 +28,7 @@ const char *const vxc_group_titles[] = {
 
 /* ---- shared with the manual pages ---- */
 
-bool vxc_help_lists(const struct vxc_cli_command *command, size_t id)
+bool vxc_help_lists_option(const struct vxc_cli_command *command, size_t id)
 {
     if (command == NULL) {
         return vxc_options[id].global;
@@ -59,7 +59,7 @@ const char *vxc_help_of_option(const struct vxc_cli_command *command, enum vxc_o
     return vxc_options[id].help;
 }
 
-void vxc_help_synopsis(char *text, size_t size, const struct vxc_family *family,
+void vxc_help_synopsis(char *text, size_t size, const struct vxc_command_family *family,
                        const struct vxc_cli_command *command, bool with_options)
 {
     (void)snprintf(text, size, "vxc %s%s%s%s%s%s", family->name,
@@ -68,7 +68,7 @@ void vxc_help_synopsis(char *text, size_t size, const struct vxc_family *family,
                    command->arguments[0] != '\0' ? " " : "", command->arguments);
 }
 
-void vxc_help_sentence(char *text, size_t size, const struct vxc_cli_command *command)
+void vxc_help_summary_sentence(char *text, size_t size, const struct vxc_cli_command *command)
 {
     (void)snprintf(text, size, "%c%s.", toupper((unsigned char)command->help[0]),
                    command->help + 1);
@@ -112,7 +112,8 @@ static void print_paragraph(FILE *file, const char *text)
 }
 
 /* The description goes on the next line if the term leaves no space for it. */
-static void print_term(FILE *file, const char *term, size_t column, const char *text)
+static void print_term_and_description(FILE *file, const char *term, size_t column,
+                                       const char *text)
 {
     const size_t end = 2 + vxc_text_width(vxc_slice_of_string(term));
 
@@ -132,25 +133,26 @@ static void print_options(FILE *file, const struct vxc_cli_command *command)
         const struct vxc_option *o = &vxc_options[i];
         char term[TEXT_MAX];
 
-        if (!vxc_help_lists(command, i)) {
+        if (!vxc_help_lists_option(command, i)) {
             continue;
         }
         (void)snprintf(term, sizeof term, "%c%c%s --%s%s%s", o->letter != 0 ? '-' : ' ',
                        o->letter != 0 ? o->letter : ' ', o->letter != 0 ? "," : " ", o->name,
                        o->argument == NULL ? "" : " ", o->argument == NULL ? "" : o->argument);
-        print_term(file, term, OPTION_COLUMN, vxc_help_of_option(command, (enum vxc_option_id)i));
+        print_term_and_description(file, term, OPTION_COLUMN,
+                                   vxc_help_of_option(command, (enum vxc_option_id)i));
     }
 }
 
 static void print_exit_statuses(FILE *file)
 {
     for (size_t i = 0; i < vxc_catalogue_count; i++) {
-        const struct vxc_explanation *e = &vxc_catalogue[i];
+        const struct vxc_catalogue_entry *e = &vxc_catalogue[i];
         char number[16];
 
-        if (e->topic == VXC_TOPIC_EXIT && strcmp(e->name, "vxc") == 0) {
+        if (e->kind == VXC_CATALOGUE_EXIT && strcmp(e->name, "vxc") == 0) {
             (void)snprintf(number, sizeof number, "%d", e->number);
-            print_term(file, number, STATUS_COLUMN, e->meaning);
+            print_term_and_description(file, number, STATUS_COLUMN, e->meaning);
         }
     }
 }
@@ -171,11 +173,11 @@ void vxc_help_program(FILE *file)
 {
     (void)fprintf(file, "vxc %s: the command-line client of vertx-cluster\n", vxc_version());
     (void)fprintf(file, "\nusage: vxc COMMAND [ARGUMENT…] [OPTION…]\n");
-    for (const struct vxc_family *f = vxc_families; f->name != NULL; f++) {
+    for (const struct vxc_command_family *f = vxc_families; f->name != NULL; f++) {
         if (f == vxc_families || f->group != f[-1].group) {
             (void)fprintf(file, "\n%s:\n", vxc_group_titles[f->group]);
         }
-        print_term(file, f->name, FAMILY_COLUMN, f->help);
+        print_term_and_description(file, f->name, FAMILY_COLUMN, f->help);
     }
     (void)fprintf(file, "\noptions of all commands (before or after the command; -- ends them):\n");
     print_options(file, NULL);
@@ -185,19 +187,19 @@ void vxc_help_program(FILE *file)
     print_paragraph(file, "For the details and examples of a command, run: vxc help COMMAND");
 }
 
-void vxc_help_family(FILE *file, const struct vxc_family *family)
+void vxc_help_family(FILE *file, const struct vxc_command_family *family)
 {
     (void)fprintf(file, "vxc %s: %s\n\n", family->name, family->help);
     for (const struct vxc_cli_command *c = family->commands; c->name != NULL; c++) {
         char synopsis[TEXT_MAX];
 
         vxc_help_synopsis(synopsis, sizeof synopsis, family, c, false);
-        print_term(file, synopsis, COMMAND_COLUMN, c->help);
+        print_term_and_description(file, synopsis, COMMAND_COLUMN, c->help);
     }
     (void)fprintf(file, "\nFor options and examples, run: vxc help %s COMMAND\n", family->name);
 }
 
-void vxc_help_command(FILE *file, const struct vxc_family *family,
+void vxc_help_command(FILE *file, const struct vxc_command_family *family,
                       const struct vxc_cli_command *command)
 {
     static const char usage[] = "usage: ";
@@ -207,7 +209,7 @@ void vxc_help_command(FILE *file, const struct vxc_family *family,
     vxc_help_synopsis(text, sizeof text, family, command, true);
     (void)fputs(usage, file);
     print_wrapped(file, strlen(usage), strlen(usage) + 4, text);
-    vxc_help_sentence(text, sizeof text, command);
+    vxc_help_summary_sentence(text, sizeof text, command);
     print_paragraph(file, text);
     if (command->details != NULL) {
         print_paragraph(file, command->details);
@@ -233,7 +235,7 @@ void vxc_help_command(FILE *file, const struct vxc_family *family,
 
 static int run_help(struct vxc_cli *cli)
 {
-    const struct vxc_family *family;
+    const struct vxc_command_family *family;
     const struct vxc_cli_command *command;
 
     if (cli->argc == 0) {

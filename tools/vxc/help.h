@@ -14,19 +14,19 @@
     "server of your Vert.x applications. One member is enough, because it redirects vxc to the "   \
     "primary."
 
-extern const char *const vxc_group_titles[]; /* indexed by enum vxc_group */
+extern const char *const vxc_group_titles[]; /* indexed by enum vxc_help_group */
 
 /* Whether the help of a command lists an option: its own, and the global ones that it describes.
  * With a NULL command, whether the option is global. */
-bool vxc_help_lists(const struct vxc_cli_command *command, size_t id);
+bool vxc_help_lists_option(const struct vxc_cli_command *command, size_t id);
 
 /* The description of an option for this command (may be NULL): its own, or else the shared one. */
 const char *vxc_help_of_option(const struct vxc_cli_command *command, enum vxc_option_id id);
 
 /* "vxc map put MAP KEY VALUE|-"; `with_options` adds "[OPTION…]" if it has any. */
-void vxc_help_synopsis(char *text, size_t size, const struct vxc_family *family,
+void vxc_help_synopsis(char *text, size_t size, const struct vxc_command_family *family,
                        const struct vxc_cli_command *command, bool with_options);
 
-void vxc_help_sentence(char *text, size_t size, const struct vxc_cli_command *command);
+void vxc_help_summary_sentence(char *text, size_t size, const struct vxc_cli_command *command);
 
 #endif

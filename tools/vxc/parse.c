@@ -30,7 +30,7 @@ static_assert(VXC_OPTIONS_COUNT - VXC_OPTION_FIRST_NONGLOBAL <= 64, "a set of op
 VXC_OPTION_MAP(X)
 #undef X
 
-const struct vxc_family vxc_families[] = {
+const struct vxc_command_family vxc_families[] = {
     {"map", "read and write key-value maps", vxc_map_commands, VXC_SCOPE_DATA, VXC_GROUP_DATA},
     {"set", "read and write sets", vxc_set_commands, VXC_SCOPE_DATA, VXC_GROUP_DATA},
     {"multimap", "read and write maps with several values per key", vxc_multimap_commands,
@@ -98,9 +98,9 @@ const struct vxc_family vxc_families[] = {
 
 /* ---- command lookup and suggestions ---- */
 
-const struct vxc_family *vxc_family_find(const char *name)
+const struct vxc_command_family *vxc_family_find(const char *name)
 {
-    for (const struct vxc_family *f = vxc_families; f->name != NULL; f++) {
+    for (const struct vxc_command_family *f = vxc_families; f->name != NULL; f++) {
         if (strcmp(f->name, name) == 0) {
             return f;
         }
@@ -108,7 +108,8 @@ const struct vxc_family *vxc_family_find(const char *name)
     return NULL;
 }
 
-const struct vxc_cli_command *vxc_command_find(const struct vxc_family *family, const char *name)
+const struct vxc_cli_command *vxc_command_find(const struct vxc_command_family *family,
+                                               const char *name)
 {
     for (const struct vxc_cli_command *c = family->commands; c->name != NULL; c++) {
         if (strcmp(c->name, name) == 0) {
@@ -118,7 +119,7 @@ const struct vxc_cli_command *vxc_command_find(const struct vxc_family *family, 
     return NULL;
 }
 
-static bool is_single(const struct vxc_family *family)
+static bool has_no_subcommands(const struct vxc_command_family *family)
 {
     return family->commands[0].name[0] == '\0';
 }
@@ -126,7 +127,7 @@ static bool is_single(const struct vxc_family *family)
 static void print_suggestion(const char *word, const char *const *words, size_t count,
                              const char *prefix)
 {
-    const char *suggestion = vxc_text_suggest(word, words, count);
+    const char *suggestion = vxc_text_suggest_spelling(word, words, count);
     if (suggestion != NULL) {
         (void)fprintf(stderr, "  did you mean \"%s%s\"?\n", prefix, suggestion);
     }
@@ -155,7 +156,7 @@ static const struct {
     {" du usage ", "namespace list"},
 };
 
-static bool lists_name(const char *names, const char *name)
+static bool word_list_contains(const char *names, const char *name)
 {
     char enclosed[32];
 
@@ -166,13 +167,14 @@ static bool lists_name(const char *names, const char *name)
 
 /* Suggests the commands of the first row that matches the word and the family. Returns false if
  * none does. */
-static bool suggest_synonyms(const struct vxc_family *family, const char *word)
+static bool suggest_synonyms(const struct vxc_command_family *family, const char *word)
 {
     size_t count = 0;
 
     for (size_t i = 0; count == 0 && i < sizeof synonyms / sizeof synonyms[0]; i++) {
         for (const struct vxc_cli_command *c = family->commands; c->name != NULL; c++) {
-            if (lists_name(synonyms[i].words, word) && lists_name(synonyms[i].commands, c->name)) {
+            if (word_list_contains(synonyms[i].words, word) &&
+                word_list_contains(synonyms[i].commands, c->name)) {
                 (void)fprintf(stderr, "%s \"vxc %s %s\"", count++ == 0 ? "  did you mean" : " or",
                               family->name, c->name);
             }
@@ -187,7 +189,7 @@ static bool suggest_synonyms(const struct vxc_family *family, const char *word)
 static bool suggest_topic(const char *word)
 {
     for (size_t i = 0; i < sizeof topics / sizeof topics[0]; i++) {
-        if (lists_name(topics[i].words, word)) {
+        if (word_list_contains(topics[i].words, word)) {
             (void)fprintf(stderr, "  did you mean \"vxc %s\"?\n", topics[i].command);
             return true;
         }
@@ -200,7 +202,8 @@ static int unknown_family(const char *word)
     const char *words[WORDS_MAX];
     size_t count = 0;
 
-    for (const struct vxc_family *f = vxc_families; f->name != NULL && count < WORDS_MAX; f++) {
+    for (const struct vxc_command_family *f = vxc_families; f->name != NULL && count < WORDS_MAX;
+         f++) {
         words[count++] = f->name;
     }
     (void)fprintf(stderr, "vxc: unknown command \"%s\"\n", word);
@@ -214,7 +217,7 @@ static int unknown_family(const char *word)
     return VXC_EXIT_USAGE;
 }
 
-static int unknown_command(const struct vxc_family *family, const char *word)
+static int unknown_command(const struct vxc_command_family *family, const char *word)
 {
     const char *words[WORDS_MAX];
     char prefix[64];
@@ -264,7 +267,7 @@ static int unknown_option(const struct vxc_cli *cli, const char *word)
 
 /* ---- options ---- */
 
-static enum vxc_origin origin_of_next(const struct vxc_cli *cli)
+static enum vxc_option_origin next_option_origin(const struct vxc_cli *cli)
 {
     if (cli->cache != NULL && cli->given_count < cli->cache->inherited_count) {
         return VXC_ORIGIN_SHELL;
@@ -290,8 +293,10 @@ static int parse_option_value(struct vxc_cli *cli, size_t id, const char *word,
     }
     cli->given[id] = true;
     if (vxc_options[id].argument != NULL) {
-        cli->given_options[cli->given_count] = (struct vxc_given_option){
-            .id = (enum vxc_option_id)id, .value = cli->value[id], .origin = origin_of_next(cli)};
+        cli->given_options[cli->given_count] =
+            (struct vxc_given_option){.id = (enum vxc_option_id)id,
+                                      .value = cli->value[id],
+                                      .origin = next_option_origin(cli)};
         cli->given_count++;
     }
     return 0;
@@ -353,7 +358,7 @@ static int parse_positional(struct vxc_cli *cli, char *word)
         if (cli->family == NULL) {
             return unknown_family(word);
         }
-        if (is_single(cli->family)) {
+        if (has_no_subcommands(cli->family)) {
             cli->command = &cli->family->commands[0];
         }
         return 0;
@@ -448,7 +453,7 @@ static int show_help(const struct vxc_cli *cli)
     return is_requested ? VXC_EXIT_DONE : VXC_EXIT_USAGE;
 }
 
-static void set_label(struct vxc_cli *cli)
+static void set_message_label(struct vxc_cli *cli)
 {
     struct vxc_buffer escaped = {0};
     const char *space = cli->command->name[0] != '\0' ? " " : "";
@@ -490,7 +495,7 @@ static bool forwards_options(const struct vxc_cli *cli)
     return false;
 }
 
-static bool reads_cluster(const struct vxc_cli *cli)
+static bool is_cluster_read_command(const struct vxc_cli *cli)
 {
     const struct vxc_cli_command *c = cli->command;
 
@@ -502,7 +507,7 @@ static bool reads_cluster(const struct vxc_cli *cli)
 static int parse_max_staleness(struct vxc_cli *cli)
 {
     uint64_t ms;
-    const int rv = vxc_cli_time(cli, VXC_OPTION_MAX_STALENESS, 0, &ms);
+    const int rv = vxc_cli_parse_duration(cli, VXC_OPTION_MAX_STALENESS, 0, &ms);
 
     if (rv != 0 || ms == 0) {
         return rv;
@@ -511,10 +516,10 @@ static int parse_max_staleness(struct vxc_cli *cli)
         return vxc_cli_fail(cli, VXC_EXIT_USAGE, "--max-staleness \"%s\": expected at most 49d",
                             cli->value[VXC_OPTION_MAX_STALENESS]);
     }
-    if (reads_cluster(cli)) {
+    if (is_cluster_read_command(cli)) {
         cli->max_staleness_ms = (uint32_t)ms;
     } else if (cli->command != vxc_shell_commands &&
-               vxc_cli_explicit(cli, VXC_OPTION_MAX_STALENESS) != NULL) {
+               vxc_cli_explicit_option(cli, VXC_OPTION_MAX_STALENESS) != NULL) {
         return vxc_cli_fail(cli, VXC_EXIT_USAGE,
                             "--max-staleness applies only to commands that read data from a "
                             "running cluster, such as map get: omit the option");
@@ -530,7 +535,7 @@ static void warn_of_namespace_variable(const struct vxc_cli *cli)
     struct vxc_buffer word = {0};
 
     if (cli->family->scope == VXC_SCOPE_DATA && cli->value[VXC_OPTION_NAMESPACE] == NULL &&
-        name != NULL && name[0] != '\0' && vxc_start_put_word(&word, name) == 0) {
+        name != NULL && name[0] != '\0' && vxc_cmdline_put_word(&word, name) == 0) {
         vxc_cli_warn("vxc does not use VERTX_CLUSTER_NAMESPACE; to select that namespace, add -n "
                      "%.*s (-n '' selects the default one)",
                      (int)word.size, (const char *)word.data);
@@ -538,10 +543,10 @@ static void warn_of_namespace_variable(const struct vxc_cli *cli)
     vxc_buffer_free(&word);
 }
 
-static int prepare(struct vxc_cli *cli)
+static int apply_credentials_and_context(struct vxc_cli *cli)
 {
     if ((cli->command->options & VXC_OPTION_BIT(TOKEN_OUT)) != 0) {
-        vxc_user_prepare_tokens(cli);
+        vxc_user_resolve_token_options(cli);
     }
     int rv = vxc_credentials_export(cli);
 
@@ -558,7 +563,7 @@ static int run_command(struct vxc_cli *cli)
     int rv;
 
     vxc_client_cache_begin_command(cli);
-    rv = vxc_namespace_enter(cli, &namespace_missing);
+    rv = vxc_namespace_apply_option(cli, &namespace_missing);
 
     if (rv != 0) {
         return rv;
@@ -566,9 +571,9 @@ static int run_command(struct vxc_cli *cli)
     if (namespace_missing) {
         return vxc_namespace_show_empty_result(cli);
     }
-    rv = cli->command->run != NULL ? cli->command->run(cli) : vxc_cli_run_simple(cli);
+    rv = cli->command->run != NULL ? cli->command->run(cli) : vxc_cli_run_single_request(cli);
     if (rv <= VXC_EXIT_FALSE && !forwards_options(cli)) {
-        vxc_view_explain_empty(cli, rv);
+        vxc_view_explain_empty_result(cli, rv);
         vxc_credentials_report_unused(cli);
     }
     return rv;
@@ -599,9 +604,9 @@ static int run(struct vxc_cli *cli, int argc, char **argv)
     if (shows_help(cli)) {
         return show_help(cli);
     }
-    set_label(cli);
+    set_message_label(cli);
     rv = parse_max_staleness(cli);
-    rv = rv != 0 ? rv : prepare(cli);
+    rv = rv != 0 ? rv : apply_credentials_and_context(cli);
     if (rv == 0 && cli->command->destructive) {
         rv = vxc_cli_confirm(cli);
     }

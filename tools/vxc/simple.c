@@ -32,14 +32,14 @@ static int fill_field(struct vxc_cli *cli, char field, const char *argument,
 
     switch (field) {
     case 'n':
-        return vxc_cli_bytes(cli, argument, vxc_cli_has(cli, VXC_OPTION_NAME64), false,
-                             &request->name);
+        return vxc_cli_argument_bytes(cli, argument, vxc_cli_has(cli, VXC_OPTION_NAME64), false,
+                                      &request->name);
     case 'k':
-        return vxc_cli_bytes(cli, argument, key64, false, &request->key);
+        return vxc_cli_argument_bytes(cli, argument, key64, false, &request->key);
     case 'v':
-        return vxc_cli_bytes(cli, argument, value64, true, &request->value);
+        return vxc_cli_argument_bytes(cli, argument, value64, true, &request->value);
     case 'x':
-        return vxc_cli_bytes(cli, argument, value64, false, &request->expected);
+        return vxc_cli_argument_bytes(cli, argument, value64, false, &request->expected);
     case 'd':
         return fill_number(cli, argument, &request->number);
     case 'D':
@@ -59,7 +59,7 @@ static int fill_request(struct vxc_cli *cli, struct vxc_request *request)
     bool value_given = strchr(fields, 'v') == NULL;
     bool value64_applies = false;
     uint64_t ttl_ms;
-    int rv = vxc_cli_time(cli, VXC_OPTION_TTL, 0, &ttl_ms);
+    int rv = vxc_cli_parse_duration(cli, VXC_OPTION_TTL, 0, &ttl_ms);
 
     if (rv == 0 && vxc_cli_has(cli, VXC_OPTION_KEEP_TTL) && vxc_cli_has(cli, VXC_OPTION_TTL)) {
         return vxc_cli_fail(cli, VXC_EXIT_USAGE,
@@ -158,12 +158,12 @@ static int show_value(struct vxc_cli *cli, const struct vxc_reply *reply)
                         vxc_bytes_of(decodes ? vxc_value_parse(stored).payload : stored));
     } else if (cli->out.mode == VXC_OUT_TABLE) { /* one value needs no heading */
         if (decodes) {
-            vxc_show_text(&text, stored);
+            vxc_typed_append_text(&text, stored);
         }
         show_text(cli, decodes ? vxc_buffer_slice(&text) : stored);
     } else {
         vxc_out_begin_single(&cli->out, columns);
-        (decodes ? vxc_show_column : vxc_out_bytes)(&cli->out, stored);
+        (decodes ? vxc_typed_show_column : vxc_out_bytes)(&cli->out, stored);
         vxc_out_end_row(&cli->out);
         vxc_out_end(&cli->out);
     }
@@ -201,7 +201,7 @@ static void show_boolean(struct vxc_cli *cli, const char *name)
     vxc_out_end(&cli->out);
 }
 
-void vxc_cli_show_done(struct vxc_cli *cli, const struct vxc_reply *reply)
+void vxc_cli_show_write_index(struct vxc_cli *cli, const struct vxc_reply *reply)
 {
     static const char *const columns[] = {"index", NULL};
 
@@ -232,12 +232,12 @@ static void show_counter(struct vxc_cli *cli, const struct vxc_reply *reply)
     vxc_out_end(&cli->out);
 }
 
-static int show_old(struct vxc_cli *cli, const struct vxc_reply *reply)
+static int show_old_value_or_index(struct vxc_cli *cli, const struct vxc_reply *reply)
 {
     if (vxc_cli_has(cli, VXC_OPTION_OLD)) {
         return reply->found ? show_value(cli, reply) : VXC_EXIT_DONE; /* absence is not a failure */
     }
-    vxc_cli_show_done(cli, reply);
+    vxc_cli_show_write_index(cli, reply);
     return VXC_EXIT_DONE;
 }
 
@@ -247,9 +247,9 @@ static int show_reply(struct vxc_cli *cli, const struct vxc_reply *reply)
     case VXC_SHOW_VALUE:
         return show_value(cli, reply);
     case VXC_SHOW_OLD:
-        return show_old(cli, reply);
+        return show_old_value_or_index(cli, reply);
     case VXC_SHOW_REMOVED:
-        return reply->found ? show_old(cli, reply) : VXC_EXIT_FALSE;
+        return reply->found ? show_old_value_or_index(cli, reply) : VXC_EXIT_FALSE;
     case VXC_SHOW_BOOLEAN:
         if (!reply->found) {
             return VXC_EXIT_FALSE;
@@ -283,7 +283,7 @@ static int show_reply(struct vxc_cli *cli, const struct vxc_reply *reply)
     default:
         break;
     }
-    vxc_cli_show_done(cli, reply);
+    vxc_cli_show_write_index(cli, reply);
     return VXC_EXIT_DONE;
 }
 
@@ -296,7 +296,7 @@ int vxc_cli_select_rows(struct vxc_cli *cli, struct vxc_request *request, void *
     uint8_t cursor[4096];
     bool skips = false;
     uint64_t left;
-    int rv = vxc_cli_count(cli, VXC_OPTION_LIMIT, 0, UINT64_MAX, UINT64_MAX, &left);
+    int rv = vxc_cli_parse_count(cli, VXC_OPTION_LIMIT, 0, UINT64_MAX, UINT64_MAX, &left);
 
     while (rv == 0 && left > 0) {
         struct vxc_reply reply;
@@ -338,7 +338,7 @@ static bool select_all(struct vxc_cli *cli, void *data, struct vxc_bytes first,
     return true;
 }
 
-int vxc_cli_pages(struct vxc_cli *cli, struct vxc_request *request, vxc_cli_row_cb on_row)
+int vxc_cli_for_each_row(struct vxc_cli *cli, struct vxc_request *request, vxc_cli_row_cb on_row)
 {
     return vxc_cli_select_rows(cli, request, &on_row, select_all);
 }
@@ -352,8 +352,8 @@ static bool switch_to_tagged_key(struct vxc_typed *typed, struct vxc_request *re
     struct vxc_request tagged = *request;
 
     if (typed->encodes || !vxc_out_is_interactive(&typed->cli->out) ||
-        !vxc_guard_is_interactive(typed->cli) || vxc_cli_has(typed->cli, VXC_OPTION_FILE) ||
-        !vxc_typed_resolve(typed, &tagged) || !typed->is_found ||
+        !vxc_typed_guard_is_interactive(typed->cli) || vxc_cli_has(typed->cli, VXC_OPTION_FILE) ||
+        !vxc_typed_resolve_stored_form(typed, &tagged) || !typed->is_found ||
         vxc_bytes_equal(tagged.key, request->key)) {
         return false;
     }
@@ -371,12 +371,12 @@ static void describe_entry(struct vxc_typed *typed, const struct vxc_request *re
 
     if (names_key) {
         vxc_buffer_format(&text, ", key ");
-        vxc_show_key(&text, vxc_slice_of(request->key), "--key64");
+        vxc_typed_append_key(&text, vxc_slice_of(request->key), "--key64");
     }
-    if (vxc_show_type(vxc_slice_of(value), word)[0] != '\0') {
+    if (vxc_typed_type_name(vxc_slice_of(value), word)[0] != '\0') {
         vxc_buffer_format(&text, ", type %s", word);
     }
-    if (request->operation == VXC_CALL_MAP_GET && vxc_typed_ttl(typed, request, &ttl_ms) &&
+    if (request->operation == VXC_CALL_MAP_GET && vxc_typed_read_ttl(typed, request, &ttl_ms) &&
         (ttl_ms != 0 || text.size > 0)) {
         vxc_buffer_format(&text, ", %s%s", ttl_ms != 0 ? "expires in " : "no TTL",
                           ttl_ms != 0 ? vxc_duration_text(ttl_ms, word) : "");
@@ -396,13 +396,13 @@ static void show_entry(struct vxc_typed *typed, const struct vxc_request *reques
                        struct vxc_bytes value)
 {
     uint64_t ttl_ms;
-    const bool has_ttl = vxc_typed_ttl(typed, request, &ttl_ms) && ttl_ms != 0;
+    const bool has_ttl = vxc_typed_read_ttl(typed, request, &ttl_ms) && ttl_ms != 0;
     const char *const columns[] = {"key", "value", has_ttl ? "ttl_ms" : NULL, NULL};
     struct vxc_out *out = &typed->cli->out;
 
     vxc_out_begin_single(out, columns);
-    vxc_show_column(out, vxc_slice_of(request->key));
-    vxc_show_column(out, vxc_slice_of(value));
+    vxc_typed_show_column(out, vxc_slice_of(request->key));
+    vxc_typed_show_column(out, vxc_slice_of(value));
     if (has_ttl) {
         vxc_out_u64(out, ttl_ms);
     }
@@ -423,7 +423,7 @@ static int run_map_get(struct vxc_typed *typed, struct vxc_request *request)
     }
     if (!reply.found) {
         if (!vxc_out_is_interactive(&cli->out) || vxc_cli_has(cli, VXC_OPTION_FILE)) {
-            vxc_guard_explain_miss(typed, request);
+            vxc_typed_guard_explain_not_found(typed, request);
         }
     } else if (vxc_cli_has(cli, VXC_OPTION_FILE)) {
         return show_value(cli, &reply);
@@ -447,7 +447,7 @@ static int run_listing(struct vxc_typed *typed, struct vxc_request *request, boo
 }
 
 /* Whether the request found no entry to read or change. */
-static bool has_missed(const struct vxc_cli *cli, const struct vxc_reply *reply)
+static bool found_no_entry(const struct vxc_cli *cli, const struct vxc_reply *reply)
 {
     switch (cli->command->show) {
     case VXC_SHOW_OLD:
@@ -465,8 +465,9 @@ static int run_request(struct vxc_typed *typed, struct vxc_request *request)
     struct vxc_cli *cli = typed->cli;
     struct vxc_reply reply;
     uint64_t lost_ttl_ms;
-    int rv = vxc_guard_command(typed, request, &lost_ttl_ms);
-    const bool creates = vxc_typed_stores(request->operation) && vxc_guard_is_interactive(cli) &&
+    int rv = vxc_typed_guard_check_command(typed, request, &lost_ttl_ms);
+    const bool creates = vxc_typed_is_storing_operation(request->operation) &&
+                         vxc_typed_guard_is_interactive(cli) &&
                          vxc_typed_sample(typed, request, NULL, 0)->rows == 0 && !typed->has_failed;
 
     rv = rv != 0 ? rv : typed->status;
@@ -479,14 +480,14 @@ static int run_request(struct vxc_typed *typed, struct vxc_request *request)
         return rv;
     }
     rv = show_reply(cli, &reply);
-    if (has_missed(cli, &reply)) {
-        vxc_guard_explain_miss(typed, request);
+    if (found_no_entry(cli, &reply)) {
+        vxc_typed_guard_explain_not_found(typed, request);
     } else if (rv == VXC_EXIT_DONE) {
-        vxc_guard_written(typed, request, 1,
-                          request->expected.data != NULL ? request->expected : reply.value);
-        vxc_guard_report_ttl(typed, request, lost_ttl_ms, "--keep-ttl");
+        vxc_typed_guard_warn_after_writes(
+            typed, request, 1, request->expected.data != NULL ? request->expected : reply.value);
+        vxc_typed_guard_report_lost_ttl(typed, request, lost_ttl_ms, "--keep-ttl");
         if (creates) {
-            vxc_view_explain_new(cli);
+            vxc_view_hint_after_create(cli);
         }
     }
     return rv;
@@ -500,7 +501,7 @@ static int run(struct vxc_cli *cli, bool namespace_missing)
     int rv =
         vxc_typed_init(&typed, cli, strchr(fields, 'k') != NULL, strpbrk(fields, "vx") != NULL);
 
-    typed.accepts_untagged = !vxc_typed_stores(request.operation);
+    typed.accepts_untagged = !vxc_typed_is_storing_operation(request.operation);
     rv = rv != 0 ? rv : fill_request(cli, &request);
     rv = rv != 0 || namespace_missing ? rv : vxc_typed_encode(&typed, &request, "");
     if (rv == 0) {
@@ -513,7 +514,7 @@ static int run(struct vxc_cli *cli, bool namespace_missing)
     return rv;
 }
 
-int vxc_cli_run_simple(struct vxc_cli *cli)
+int vxc_cli_run_single_request(struct vxc_cli *cli)
 {
     return run(cli, false);
 }

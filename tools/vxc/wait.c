@@ -40,7 +40,7 @@ bool vxc_cli_signal_is_ignored(int number)
     return sigaction(number, NULL, &action) == 0 && action.sa_handler == SIG_IGN;
 }
 
-int vxc_cli_signals(struct vxc_cli *cli, int extra_signal, int *fd)
+int vxc_cli_open_signal_fd(struct vxc_cli *cli, int extra_signal, int *fd)
 {
     sigset_t set;
 

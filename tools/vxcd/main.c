@@ -79,7 +79,8 @@ static int fail(int code, const char *text)
         vxc_logger_event(&logger, VXC_LOGGED_ENDED, "status=%d code=%s reason=\"%s\"", status,
                          vxc_error_name(code), text);
     } else {
-        print_line(STDERR_FILENO, "%svxcd: %s", vxc_logger_priority(VXC_LOG_ERROR), text);
+        print_line(STDERR_FILENO, "%svxcd: %s", vxc_logger_journal_priority_prefix(VXC_LOG_ERROR),
+                   text);
     }
     notify_failure(status == EXIT_CONFIGURATION ? EINVAL : ECANCELED, text);
     return status;
@@ -121,8 +122,8 @@ static void log_unknown_variables(const struct vxc_config *config)
 {
     struct vxc_logger logger;
 
-    vxc_config_logger(config, VXC_LOG_WARN, &logger);
-    vxc_config_unknown_variables(&logger, on_unknown_variable);
+    vxc_config_init_logger(config, VXC_LOG_WARN, &logger);
+    vxc_config_report_unknown_variables(&logger, on_unknown_variable);
 }
 
 /* Prints the startup banner, whose last line reports readiness. */
@@ -210,7 +211,7 @@ static int run(const struct vxc_config *config, struct vxc_error *err)
     struct admin *admin = NULL;
     int rv = vxc_node_create_from_config(config, &node, err);
 
-    page_begin(config->tls);
+    web_ui_init(config->tls);
     if (rv == 0) {
         signals_set_reload_target(node);
         notify = notify_start(node);
@@ -227,7 +228,7 @@ static int run(const struct vxc_config *config, struct vxc_error *err)
     notify_stop(notify);
     admin_stop(admin);
     vxc_node_free(node);
-    page_end();
+    web_ui_deinit();
     return rv;
 }
 
@@ -272,7 +273,7 @@ int main(int argc, char **argv)
     log_unknown_variables(&config);
     signals_configure_logger(&config);
     rv = prepare_process(&config, &err);
-    rv = rv != 0 ? rv : owner_watch(&config, &err);
+    rv = rv != 0 ? rv : owner_lock_start_monitor(&config, &err);
     rv = rv != 0 ? rv : run(&config, &err);
     return rv == 0 ? 0 : fail(rv, err.text);
 }

@@ -125,7 +125,7 @@ static bool has_cluster_conflict(struct vxc_node *node)
     struct vxc_buffer status = {0};
     double delay_s;
     const bool has_conflict =
-        vxc_node_probe(node, &status, &delay_s, NULL) == 0 &&
+        vxc_node_probe_status(node, &status, &delay_s, NULL) == 0 &&
         vxc_json_get_integer(vxc_buffer_slice(&status), "cluster_conflicts") > 0;
 
     vxc_buffer_free(&status);

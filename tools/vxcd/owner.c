@@ -19,7 +19,7 @@ struct owner_lock {
     struct vxc_logger logger;
 };
 
-static void *await_last_owner(void *data)
+static void *stop_when_all_owners_exit(void *data)
 {
     const struct owner_lock *owner_lock = data;
     struct flock whole = {.l_type = F_WRLCK};
@@ -33,7 +33,7 @@ static void *await_last_owner(void *data)
     return NULL;
 }
 
-int owner_watch(const struct vxc_config *config, struct vxc_error *err)
+int owner_lock_start_monitor(const struct vxc_config *config, struct vxc_error *err)
 {
     static struct owner_lock owner_lock;
     struct flock whole = {.l_type = F_WRLCK};
@@ -51,8 +51,8 @@ int owner_watch(const struct vxc_config *config, struct vxc_error *err)
                              config->owner_lock, strerror(errno));
     }
     (void)setsid(); /* fails only in a process that already leads its group */
-    vxc_config_logger(config, config->log_level, &owner_lock.logger);
-    rc = vxc_thread_create(&thread, await_last_owner, &owner_lock);
+    vxc_config_init_logger(config, config->log_level, &owner_lock.logger);
+    rc = vxc_thread_create(&thread, stop_when_all_owners_exit, &owner_lock);
     if (rc != 0) {
         return vxc_error_set(err, vxc_error_from_errno(rc),
                              "--owner-lock: cannot start a thread: %s", strerror(rc));

@@ -27,7 +27,7 @@ static void apply_log_options(const struct vxc_config *config)
     active.slow_ms = config->slow_request_ms;
     vxc_logger_set_format(active.json ? VXC_LOGGER_FORMAT_JSON : VXC_LOGGER_FORMAT_TEXT);
     vxc_logger_set_level(debug_forced ? VXC_LOG_DEBUG : active.level);
-    vxc_slow_set_threshold(active.slow_ms);
+    vxc_slow_request_set_threshold(active.slow_ms);
 }
 
 void reload_init(int argc, char **argv, const struct vxc_config *config)

@@ -124,7 +124,7 @@ int signals_start_thread(void)
 void signals_configure_logger(const struct vxc_config *options)
 {
     (void)pthread_mutex_lock(&lock);
-    vxc_config_logger(options, options->log_level, &logger);
+    vxc_config_init_logger(options, options->log_level, &logger);
     (void)pthread_mutex_unlock(&lock);
 }
 

@@ -18,7 +18,7 @@ enum {
 };
 
 /* Bytes of the ring up to which each kind of line may fill it. */
-enum fill {
+enum fill_limit {
     FILL_ORDINARY = VXC_ASYNC_OUTPUT_QUEUE_SIZE,
     FILL_AUDIT = FILL_ORDINARY + VXC_ASYNC_OUTPUT_AUDIT_SIZE,
     FILL_OPERATOR = FILL_AUDIT + VXC_ASYNC_OUTPUT_OPERATOR_SIZE,
@@ -29,7 +29,7 @@ enum fill {
 /* Replaces the newline of an audit line in the ring. No line contains this byte. */
 enum { AUDIT_END = '\0' };
 
-struct count {
+struct line_counts {
     uint64_t lines;
     uint64_t audit_lines; /* included in `lines` */
 };
@@ -42,8 +42,8 @@ struct stream {
     /* protected by the lock: */
     char *const ring; /* RING_SIZE bytes */
     size_t head, used;
-    uint64_t consumed_bytes; /* total bytes written or discarded */
-    struct count dropped;    /* dropped lines not yet reported */
+    uint64_t consumed_bytes;    /* total bytes written or discarded */
+    struct line_counts dropped; /* dropped lines not yet reported */
     vxc_async_output_dropped_cb on_dropped;
     /* ordinary lines are dropped until the queue is empty, so that the log has one gap instead of
      * many */
@@ -76,7 +76,7 @@ static struct stream *stream_of(int descriptor)
 
 /* ---- the ring, under the lock ---- */
 
-static void push(struct stream *s, const char *bytes, size_t size)
+static void ring_push(struct stream *s, const char *bytes, size_t size)
 {
     const size_t tail = (s->head + s->used) % RING_SIZE;
     const size_t first = size < RING_SIZE - tail ? size : RING_SIZE - tail;
@@ -88,7 +88,7 @@ static void push(struct stream *s, const char *bytes, size_t size)
 
 /* Takes as many whole lines as one atomic write can carry, so that other programs' output cannot
  * interleave. */
-static size_t pop(struct stream *s, char batch[VXC_ASYNC_OUTPUT_SIZE_MAX])
+static size_t ring_pop_lines(struct stream *s, char batch[VXC_ASYNC_OUTPUT_SIZE_MAX])
 {
     size_t size = s->used < VXC_ASYNC_OUTPUT_SIZE_MAX ? s->used : VXC_ASYNC_OUTPUT_SIZE_MAX;
     const size_t first = size < RING_SIZE - s->head ? size : RING_SIZE - s->head;
@@ -105,9 +105,9 @@ static size_t pop(struct stream *s, char batch[VXC_ASYNC_OUTPUT_SIZE_MAX])
 }
 
 /* Counts the lines of a batch, and gives audit lines their newlines back. */
-static struct count restore_newlines(char *bytes, size_t size)
+static struct line_counts restore_newlines(char *bytes, size_t size)
 {
-    struct count count = {0};
+    struct line_counts count = {0};
 
     for (size_t i = 0; i < size; i++) {
         if (bytes[i] == AUDIT_END) {
@@ -147,7 +147,7 @@ static bool wait_for(pthread_cond_t *condition, pthread_mutex_t *lock, unsigned 
 }
 
 /* Called with the lock, which is released during the write. */
-static void write_batch(struct stream *s, const char *batch, size_t size, struct count count)
+static void write_batch(struct stream *s, const char *batch, size_t size, struct line_counts count)
 {
     bool written;
 
@@ -169,9 +169,9 @@ static void write_batch(struct stream *s, const char *batch, size_t size, struct
  * before them or, after a write error, before the next line. */
 static void report_dropped(struct stream *s, char batch[VXC_ASYNC_OUTPUT_SIZE_MAX])
 {
-    const struct count count = s->dropped;
+    const struct line_counts count = s->dropped;
 
-    s->dropped = (struct count){0};
+    s->dropped = (struct line_counts){0};
     s->full = false;
     if (s->on_dropped != NULL) {
         write_batch(s, batch,
@@ -192,7 +192,7 @@ static void *run_writer(void *data)
             report_dropped(s, batch);
         }
         if (s->used > 0) {
-            const size_t size = pop(s, batch);
+            const size_t size = ring_pop_lines(s, batch);
             write_batch(s, batch, size, restore_newlines(batch, size));
         } else if (s->failed || s->dropped.lines == 0) {
             s->full = false;
@@ -208,7 +208,7 @@ static void *run_writer(void *data)
 }
 
 /* Called with the lock. If no thread can start, the next line retries. */
-static void wake(struct stream *s)
+static void wake_or_start_writer(struct stream *s)
 {
     if (!s->running) {
         if (s->joinable) {
@@ -239,7 +239,7 @@ static void after_fork_in_child(void)
         struct stream *s = &streams[i];
 
         s->head = s->used = 0; /* the parent writes the queued lines */
-        s->dropped = (struct count){0};
+        s->dropped = (struct line_counts){0};
         s->full = s->failed = s->writing = s->running = s->joinable = false;
         (void)pthread_cond_init(&s->has_work, NULL); /* the child has no waiters */
         (void)pthread_cond_init(&s->has_progress, NULL);
@@ -255,7 +255,7 @@ static void register_fork_handlers(void)
 
 /* ---- interface ---- */
 
-static void enqueue(struct stream *s, const char *lines, size_t size, enum fill fill,
+static void enqueue(struct stream *s, const char *lines, size_t size, enum fill_limit fill,
                     vxc_async_output_dropped_cb on_dropped)
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
@@ -272,12 +272,12 @@ static void enqueue(struct stream *s, const char *lines, size_t size, enum fill 
         }
         s->dropped.audit_lines += is_audit;
     } else if (is_audit) {
-        push(s, lines, size - 1);
-        push(s, &(char){AUDIT_END}, 1);
+        ring_push(s, lines, size - 1);
+        ring_push(s, &(char){AUDIT_END}, 1);
     } else {
-        push(s, lines, size);
+        ring_push(s, lines, size);
     }
-    wake(s);
+    wake_or_start_writer(s);
     (void)pthread_mutex_unlock(&s->lock);
 }
 
@@ -302,7 +302,7 @@ bool vxc_async_output_flush(int stream, unsigned timeout_ms)
 
     (void)pthread_mutex_lock(&s->lock);
     if (s->used > 0) {
-        wake(s); /* an earlier thread creation may have failed */
+        wake_or_start_writer(s); /* an earlier thread creation may have failed */
     }
     while (is_progressing && s->running &&
            (s->used > 0 || s->writing || (s->dropped.lines > 0 && !s->failed))) {
@@ -388,7 +388,7 @@ __attribute__((destructor)) static void flush_at_exit(void)
 
 /* Size of the control character at `s`, or 0: U+0000 to U+001F, U+007F to U+009F, and the line
  * separators and bidi controls U+2028 to U+202E and U+2066 to U+2069. */
-static size_t control_size(const unsigned char *s)
+static size_t control_character_size(const unsigned char *s)
 {
     if (s[0] < 0x20 || s[0] == 0x7f) {
         return 1;
@@ -406,7 +406,7 @@ static size_t control_size(const unsigned char *s)
 void vxc_async_output_sanitize(char *text)
 {
     while (*text != '\0') {
-        const size_t size = control_size((const unsigned char *)text);
+        const size_t size = control_character_size((const unsigned char *)text);
 
         memset(text, '?', size);
         text += size > 0 ? size : 1;

@@ -14,14 +14,14 @@
 static const char END[] = "}";
 static const char END_CUT[] = ",\"cut\":true}";
 
-struct object {
+struct json_writer {
     char *out;
     size_t size; /* bytes available for members; the buffer has extra space to close the object */
     size_t used;
     bool cut; /* truncated: no further member is added */
 };
 
-static bool put(struct object *o, const char *bytes, size_t size)
+static bool put(struct json_writer *o, const char *bytes, size_t size)
 {
     if (o->used + size > o->size) {
         o->cut = true;
@@ -33,7 +33,7 @@ static bool put(struct object *o, const char *bytes, size_t size)
 }
 
 /* The closing quote is written beyond o->size. */
-static void put_string(struct object *o, const char *text, size_t size)
+static void put_string(struct json_writer *o, const char *text, size_t size)
 {
     size_t at = 0;
 
@@ -50,10 +50,10 @@ static void put_string(struct object *o, const char *text, size_t size)
     o->out[o->used++] = '"';
 }
 
-static void put_member(struct object *o, const char *name, size_t name_size, const char *value,
+static void put_member(struct json_writer *o, const char *name, size_t name_size, const char *value,
                        size_t size, bool is_number)
 {
-    const struct object before = *o;
+    const struct json_writer before = *o;
 
     if (o->cut || name_size == 0) {
         return;
@@ -71,12 +71,12 @@ static void put_member(struct object *o, const char *name, size_t name_size, con
     o->size = before.size;
 }
 
-static void put_text(struct object *o, const char *name, const char *value)
+static void put_text(struct json_writer *o, const char *name, const char *value)
 {
     put_member(o, name, strlen(name), value, strlen(value), false);
 }
 
-static void put_head(struct object *o, const struct vxc_log_head *head)
+static void put_header_members(struct json_writer *o, const struct vxc_log_line_header *head)
 {
     char text[64];
 
@@ -96,8 +96,8 @@ static void put_head(struct object *o, const struct vxc_log_head *head)
 
 enum parse_state { BETWEEN, IN_KEY, IN_WORD, IN_QUOTES, IN_MESSAGE };
 
-struct members {
-    struct object *object;
+struct format_parser {
+    struct json_writer *object;
     enum parse_state state;
     char key[32];
     size_t key_size;
@@ -107,7 +107,7 @@ struct members {
     bool is_text;    /* an argument was not a decimal integer, so the value is a string */
 };
 
-static bool is_number(const struct members *m)
+static bool is_number(const struct format_parser *m)
 {
     const size_t sign = m->value_size > 0 && m->value[0] == '-';
     const size_t digits = m->value_size - sign;
@@ -124,7 +124,7 @@ static bool is_number(const struct members *m)
     return true;
 }
 
-static void end_member(struct members *m)
+static void end_member(struct format_parser *m)
 {
     if (m->state == IN_MESSAGE) {
         put_member(m->object, "message", 7, m->value, m->value_size, false);
@@ -137,7 +137,7 @@ static void end_member(struct members *m)
     m->is_text = false;
 }
 
-static void add_value(struct members *m, const char *bytes, size_t size, bool is_text)
+static void append_to_value(struct format_parser *m, const char *bytes, size_t size, bool is_text)
 {
     const size_t capacity = sizeof m->value - m->value_size;
     const size_t taken = size < capacity ? size : capacity;
@@ -149,7 +149,7 @@ static void add_value(struct members *m, const char *bytes, size_t size, bool is
 }
 
 /* Consumes one literal character of the format. */
-static void consume_literal(struct members *m, char c)
+static void consume_literal(struct format_parser *m, char c)
 {
     switch (m->state) {
     case BETWEEN:
@@ -175,19 +175,19 @@ static void consume_literal(struct members *m, char c)
         } else if (c == ' ') {
             end_member(m);
         } else {
-            add_value(m, &c, 1, false);
+            append_to_value(m, &c, 1, false);
         }
         break;
     case IN_QUOTES:
         if (c == '"') {
             end_member(m);
         } else {
-            add_value(m, &c, 1, false);
+            append_to_value(m, &c, 1, false);
         }
         break;
     case IN_MESSAGE:
         if (c != ' ' || m->value_size > 0) {
-            add_value(m, &c, 1, false);
+            append_to_value(m, &c, 1, false);
         }
         break;
     }
@@ -195,7 +195,7 @@ static void consume_literal(struct members *m, char c)
 
 /* ---- the arguments ---- */
 
-struct conversion {
+struct printf_conversion {
     char spec[32]; /* with the "%"; each "*" is replaced by its argument */
     size_t size;
     unsigned longs; /* number of "l" modifiers; 3 = size_t */
@@ -203,9 +203,9 @@ struct conversion {
 };
 
 /* Parses the conversion after a "%". Returns the rest of the format. */
-static const char *read_conversion(const char *at, struct conversion *c, va_list *args)
+static const char *read_conversion(const char *at, struct printf_conversion *c, va_list *args)
 {
-    *c = (struct conversion){.spec = "%", .size = 1};
+    *c = (struct printf_conversion){.spec = "%", .size = 1};
     while (*at != '\0' && strchr("diuxXoscpfg%", *at) == NULL) {
         if (*at == '*') {
             c->size += (size_t)snprintf(c->spec + c->size, 12, "%d", va_arg(*args, int));
@@ -226,7 +226,7 @@ static const char *read_conversion(const char *at, struct conversion *c, va_list
 #pragma GCC diagnostic ignored "-Wformat-nonliteral"
 
 /* Like snprintf(), returns the untruncated size. */
-static int format_argument(char *out, size_t size, const struct conversion *c, va_list *args)
+static int format_argument(char *out, size_t size, const struct printf_conversion *c, va_list *args)
 {
     switch (c->kind) {
     case 's':
@@ -255,7 +255,8 @@ static int format_argument(char *out, size_t size, const struct conversion *c, v
 
 #pragma GCC diagnostic pop
 
-static void consume_argument(struct members *m, const struct conversion *c, va_list *args)
+static void consume_argument(struct format_parser *m, const struct printf_conversion *c,
+                             va_list *args)
 {
     char text[sizeof m->value];
     const int size = format_argument(text, sizeof text, c, args);
@@ -266,22 +267,22 @@ static void consume_argument(struct members *m, const struct conversion *c, va_l
             consume_literal(m, text[i]);
         }
     } else {
-        add_value(m, text, used, strchr("diu", c->kind) == NULL);
+        append_to_value(m, text, used, strchr("diu", c->kind) == NULL);
     }
 }
 
-size_t vxc_log_json(char *out, size_t size, const struct vxc_log_head *head, const char *format,
-                    va_list list)
+size_t vxc_log_json(char *out, size_t size, const struct vxc_log_line_header *head,
+                    const char *format, va_list list)
 {
-    struct object object = {.out = out, .size = size - sizeof END_CUT};
-    struct members members = {.object = &object};
+    struct json_writer object = {.out = out, .size = size - sizeof END_CUT};
+    struct format_parser members = {.object = &object};
     va_list args; /* va_list may be an array; only a copy has a portable address type */
 
     vxc_check(size >= VXC_LOG_JSON_SIZE_MIN);
     va_copy(args, list);
-    put_head(&object, head);
+    put_header_members(&object, head);
     while (*format != '\0') {
-        struct conversion c;
+        struct printf_conversion c;
 
         if (*format != '%') {
             consume_literal(&members, *format++);

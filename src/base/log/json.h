@@ -13,7 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-struct vxc_log_head {
+struct vxc_log_line_header {
     const char *time;
     const char *level;
     const char *event; /* spaces become "_" */
@@ -25,7 +25,7 @@ enum { VXC_LOG_JSON_SIZE_MIN = 256 };
 
 /* Writes the object without a newline and returns its size. A truncated object ends with
  * "cut":true. */
-size_t vxc_log_json(char *out, size_t size, const struct vxc_log_head *head, const char *format,
-                    va_list args) __attribute__((format(printf, 4, 0)));
+size_t vxc_log_json(char *out, size_t size, const struct vxc_log_line_header *head,
+                    const char *format, va_list args) __attribute__((format(printf, 4, 0)));
 
 #endif

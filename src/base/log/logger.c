@@ -41,14 +41,15 @@ static void write_time(char text[VXC_LOG_TIME_SIZE])
                    (unsigned)(now.tv_nsec / 1000000) % 1000);
 }
 
-void vxc_log_text(char line[VXC_LOG_LINE_SIZE], char time[VXC_LOG_TIME_SIZE],
-                  struct vxc_log_head *head, enum vxc_log_level level, enum vxc_logged event,
-                  uint64_t node_id, const char *format, va_list args)
+void vxc_log_format_text_line(char line[VXC_LOG_LINE_SIZE], char time[VXC_LOG_TIME_SIZE],
+                              struct vxc_log_line_header *head, enum vxc_log_level level,
+                              enum vxc_logged event, uint64_t node_id, const char *format,
+                              va_list args)
 {
     int used;
 
     write_time(time);
-    *head = (struct vxc_log_head){
+    *head = (struct vxc_log_line_header){
         .time = time, .level = level_names[level], .event = events[event].name, .node_id = node_id};
     used = snprintf(line, VXC_LOG_LINE_SIZE, "%s %s %s node=%" PRIu64 " ", time, head->level,
                     head->event, node_id); /* always fits */
@@ -79,12 +80,12 @@ static void log_event(const struct vxc_logger *logger, enum vxc_log_level level,
 static void log_event(const struct vxc_logger *logger, enum vxc_log_level level,
                       enum vxc_logged event, bool is_operator, const char *format, va_list args)
 {
-    const enum vxc_log_class rank = is_operator                 ? VXC_LOG_OPERATOR_AUDIT
-                                    : event == VXC_LOGGED_AUDIT ? VXC_LOG_AUDIT
-                                                                : VXC_LOG_ORDINARY;
+    const enum vxc_log_audit_class rank = is_operator                 ? VXC_LOG_OPERATOR_AUDIT
+                                          : event == VXC_LOGGED_AUDIT ? VXC_LOG_AUDIT
+                                                                      : VXC_LOG_ORDINARY;
     char line[VXC_LOG_LINE_SIZE];
     char time[VXC_LOG_TIME_SIZE];
-    struct vxc_log_head head;
+    struct vxc_log_line_header head;
     va_list args_copy;
 
     if (logger == NULL || logger->sink == NULL) {
@@ -95,9 +96,9 @@ static void log_event(const struct vxc_logger *logger, enum vxc_log_level level,
         return;
     }
     va_copy(args_copy, args);
-    vxc_log_text(line, time, &head, level, event, logger->node_id, format, args);
+    vxc_log_format_text_line(line, time, &head, level, event, logger->node_id, format, args);
     if (level <= VXC_LOG_INFO) {
-        vxc_recent_add(level, line);
+        vxc_recent_log_add(level, line);
     }
     if (logger->sink == to_stderr) {
         vxc_log_stderr(level, rank, logger->json, &head, line, format, args_copy);

@@ -83,7 +83,7 @@ enum vxc_logger_format {
 void vxc_logger_set_format(enum vxc_logger_format form);
 bool vxc_logger_is_json(void);
 /* Returns the journal prefix for a level, such as "<3>", or "" outside the journal. */
-const char *vxc_logger_priority(enum vxc_log_level level);
+const char *vxc_logger_journal_priority_prefix(enum vxc_log_level level);
 
 /* Overrides the level of all loggers that write to stderr. */
 void vxc_logger_set_level(enum vxc_log_level level);

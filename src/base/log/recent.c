@@ -13,7 +13,7 @@ static struct {
 } events[VXC_RECENT_EVENTS_MAX];
 static size_t total; /* lines ever added */
 
-void vxc_recent_add(enum vxc_log_level level, const char *line)
+void vxc_recent_log_add(enum vxc_log_level level, const char *line)
 {
     (void)pthread_mutex_lock(&mutex);
     events[total % VXC_RECENT_EVENTS_MAX].level = level;
@@ -22,8 +22,8 @@ void vxc_recent_add(enum vxc_log_level level, const char *line)
     (void)pthread_mutex_unlock(&mutex);
 }
 
-void vxc_recent_each(void *data,
-                     void (*on_event)(void *data, enum vxc_log_level level, const char *line))
+void vxc_recent_log_for_each(void *data, void (*on_event)(void *data, enum vxc_log_level level,
+                                                          const char *line))
 {
     (void)pthread_mutex_lock(&mutex);
     for (size_t i = 1; i <= total && i <= VXC_RECENT_EVENTS_MAX; i++) {

@@ -6,10 +6,10 @@
 
 enum { VXC_RECENT_EVENTS_MAX = 128 }; /* lines; about one web page */
 
-void vxc_recent_add(enum vxc_log_level level, const char *line); /* truncates a long line */
+void vxc_recent_log_add(enum vxc_log_level level, const char *line); /* truncates a long line */
 
 /* Calls on_event for each line, newest first. The callback must not log. */
-void vxc_recent_each(void *data,
-                     void (*on_event)(void *data, enum vxc_log_level level, const char *line));
+void vxc_recent_log_for_each(void *data, void (*on_event)(void *data, enum vxc_log_level level,
+                                                          const char *line));
 
 #endif

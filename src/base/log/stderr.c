@@ -42,7 +42,7 @@ static bool is_journal(int descriptor)
 }
 
 /* The journal strips this prefix and stores it as the line's priority. */
-const char *vxc_logger_priority(enum vxc_log_level level)
+const char *vxc_logger_journal_priority_prefix(enum vxc_log_level level)
 {
     static const char *const priorities[] = {"<3>", "<4>", "<6>", "<7>"}; /* as in syslog(3) */
 
@@ -51,7 +51,7 @@ const char *vxc_logger_priority(enum vxc_log_level level)
 
 static size_t put_priority(char *line, enum vxc_log_level level)
 {
-    const char *priority = vxc_logger_priority(level);
+    const char *priority = vxc_logger_journal_priority_prefix(level);
     const size_t size = strlen(priority);
 
     memcpy(line, priority, size);
@@ -92,12 +92,12 @@ enum vxc_log_level vxc_log_stderr_level(enum vxc_log_level configured)
 
 /* Formats one line, with its newline. Returns its size. */
 static size_t format_line(char *out, size_t size, enum vxc_log_level level, bool json,
-                          const struct vxc_log_head *head, const char *line, const char *format,
-                          va_list args) __attribute__((format(printf, 7, 0)));
+                          const struct vxc_log_line_header *head, const char *line,
+                          const char *format, va_list args) __attribute__((format(printf, 7, 0)));
 
 static size_t format_line(char *out, size_t size, enum vxc_log_level level, bool json,
-                          const struct vxc_log_head *head, const char *line, const char *format,
-                          va_list args)
+                          const struct vxc_log_line_header *head, const char *line,
+                          const char *format, va_list args)
 {
     size_t used = put_priority(out, level);
 
@@ -125,13 +125,13 @@ static size_t format_event(char *out, size_t size, enum vxc_log_level level, enu
 {
     char line[VXC_LOG_LINE_SIZE];
     char time[VXC_LOG_TIME_SIZE];
-    struct vxc_log_head head;
+    struct vxc_log_line_header head;
     va_list args;
     va_list args_copy;
 
     va_start(args, format);
     va_copy(args_copy, args);
-    vxc_log_text(line, time, &head, level, event, node_id, format, args);
+    vxc_log_format_text_line(line, time, &head, level, event, node_id, format, args);
     size = format_line(out, size, level, false, &head, line, format, args_copy);
     va_end(args_copy);
     va_end(args);
@@ -162,8 +162,8 @@ static size_t format_fatal(char *out, size_t size, const char *line, size_t line
     return used + line_size + 1;
 }
 
-void vxc_log_stderr(enum vxc_log_level level, enum vxc_log_class log_class, bool json,
-                    const struct vxc_log_head *head, const char *line, const char *format,
+void vxc_log_stderr(enum vxc_log_level level, enum vxc_log_audit_class log_class, bool json,
+                    const struct vxc_log_line_header *head, const char *line, const char *format,
                     va_list args)
 {
     char whole[LINE_SIZE];

@@ -17,7 +17,7 @@ static unsigned bucket_of(uint64_t value)
 }
 
 /* The largest value that falls into the bucket. */
-static uint64_t bucket_top(unsigned bucket)
+static uint64_t bucket_upper_bound(unsigned bucket)
 {
     unsigned shift;
     uint64_t part;
@@ -72,7 +72,7 @@ uint64_t vxc_histogram_percentile(const struct vxc_histogram *h, double percent)
     for (unsigned i = 0; i < VXC_HISTOGRAM_BUCKETS; i++) {
         seen += h->buckets[i];
         if (seen >= rank) {
-            uint64_t top = bucket_top(i);
+            uint64_t top = bucket_upper_bound(i);
             return top < h->max ? top : h->max;
         }
     }

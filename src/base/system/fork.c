@@ -11,7 +11,7 @@
  * therefore disappears with the file, whichever code closes it, and a reused descriptor number is
  * never mistaken for ours. The signal is never sent, because O_ASYNC is not set, and no host
  * program uses it, because the C library reserves it. */
-enum { MARK = 32 };
+enum { CLOSE_ON_FORK_SIGNAL = 32 };
 
 enum { OPEN_ATTEMPTS_MAX = 100 }; /* in case the host program forks in a tight loop */
 
@@ -19,7 +19,7 @@ static pthread_once_t once = PTHREAD_ONCE_INIT;
 /* Held during a fork, and while a descriptor is created and made close-on-fork. It guards all
  * below. */
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static int highest_marked = -1;
+static int highest_close_on_fork_fd = -1;
 static unsigned forks;
 static sigset_t mask_before_fork;
 static void (*handlers_to_reset[NSIG])(int);
@@ -45,12 +45,12 @@ static void after_fork(void)
     (void)pthread_sigmask(SIG_SETMASK, &mask, NULL);
 }
 
-static void replace_marked_descriptors(void)
+static void replace_close_on_fork_descriptors(void)
 {
     int placeholder = -1;
 
-    for (int fd = 0; fd <= highest_marked; fd++) {
-        if (fcntl(fd, F_GETSIG) != MARK) {
+    for (int fd = 0; fd <= highest_close_on_fork_fd; fd++) {
+        if (fcntl(fd, F_GETSIG) != CLOSE_ON_FORK_SIGNAL) {
             continue;
         }
         (void)close(fd); /* first, so that socket() finds a free number */
@@ -66,7 +66,7 @@ static void replace_marked_descriptors(void)
             (void)close(first);
         }
     }
-    highest_marked = -1;
+    highest_close_on_fork_fd = -1;
 }
 
 static void reset_signals(void)
@@ -84,7 +84,7 @@ static void reset_signals(void)
 
 static void after_fork_in_child(void)
 {
-    replace_marked_descriptors();
+    replace_close_on_fork_descriptors();
     reset_signals();
     after_fork();
 }
@@ -97,21 +97,22 @@ static void install_handlers(void)
 
 /* ---- descriptors ---- */
 
-static void hold_forks(void)
+static void block_forks(void)
 {
     (void)pthread_once(&once, install_handlers);
     (void)pthread_mutex_lock(&lock);
 }
 
-static void allow_forks(void)
+static void unblock_forks(void)
 {
     (void)pthread_mutex_unlock(&lock); /* leaves errno unchanged */
 }
 
-static int mark(int fd)
+static int set_close_on_fork(int fd)
 {
-    if (fd >= 0 && fcntl(fd, F_SETSIG, MARK) == 0 && fd > highest_marked) {
-        highest_marked = fd;
+    if (fd >= 0 && fcntl(fd, F_SETSIG, CLOSE_ON_FORK_SIGNAL) == 0 &&
+        fd > highest_close_on_fork_fd) {
+        highest_close_on_fork_fd = fd;
     }
     return fd;
 }
@@ -120,9 +121,9 @@ int vxc_fork_safe_socket(int family)
 {
     int fd;
 
-    hold_forks();
-    fd = mark(socket(family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
-    allow_forks();
+    block_forks();
+    fd = set_close_on_fork(socket(family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+    unblock_forks();
     return fd;
 }
 
@@ -130,13 +131,13 @@ int vxc_fork_safe_pipe(int ends[2])
 {
     int rv;
 
-    hold_forks();
+    block_forks();
     rv = pipe2(ends, O_CLOEXEC);
     if (rv == 0) {
-        (void)mark(ends[0]);
-        (void)mark(ends[1]);
+        (void)set_close_on_fork(ends[0]);
+        (void)set_close_on_fork(ends[1]);
     }
-    allow_forks();
+    unblock_forks();
     return rv;
 }
 
@@ -168,10 +169,10 @@ unsigned vxc_close_on_fork(int fd)
 {
     unsigned count;
 
-    hold_forks();
-    (void)mark(fd);
+    block_forks();
+    (void)set_close_on_fork(fd);
     count = forks;
-    allow_forks();
+    unblock_forks();
     return count;
 }
 
@@ -186,9 +187,9 @@ void vxc_fork_reset_signal(int number)
 {
     struct sigaction action;
 
-    hold_forks();
+    block_forks();
     if (sigaction(number, NULL, &action) == 0) {
         handlers_to_reset[number] = action.sa_handler;
     }
-    allow_forks();
+    unblock_forks();
 }

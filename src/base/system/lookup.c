@@ -22,7 +22,7 @@ enum slot_state {
 };
 
 /* One name being resolved, shared by its waiters. */
-struct slot {
+struct lookup_slot {
     enum slot_state state;
     char host[VXC_ENDPOINT_HOST_MAX];
     uint64_t since_ms; /* start time or, if cached, completion time */
@@ -31,7 +31,7 @@ struct slot {
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* guards the slots and their waiters */
-static struct slot slots[VXC_CLIENT_LOOKUPS_MAX];
+static struct lookup_slot slots[VXC_CLIENT_LOOKUPS_MAX];
 
 /* ---- addresses ---- */
 
@@ -93,7 +93,7 @@ static void notify_waiter(struct vxc_lookup *waiter, int code, int saved_errno,
     (void)!write(waiter->fd, &one, sizeof one); /* a single eventfd write cannot block */
 }
 
-static void notify_waiters(struct slot *slot, int code, int saved_errno,
+static void notify_waiters(struct lookup_slot *slot, int code, int saved_errno,
                            const struct vxc_addresses *found)
 {
     struct vxc_lookup *waiter;
@@ -104,12 +104,12 @@ static void notify_waiters(struct slot *slot, int code, int saved_errno,
 }
 
 /* Returns the newest slot with this name and state, or NULL. */
-static struct slot *find_slot(const char *host, enum slot_state state)
+static struct lookup_slot *find_slot(const char *host, enum slot_state state)
 {
-    struct slot *newest = NULL;
+    struct lookup_slot *newest = NULL;
 
     for (size_t i = 0; i < VXC_CLIENT_LOOKUPS_MAX; i++) {
-        struct slot *slot = &slots[i];
+        struct lookup_slot *slot = &slots[i];
         if (slot->state == state && strcmp(slot->host, host) == 0 &&
             (newest == NULL || slot->since_ms > newest->since_ms)) {
             newest = slot;
@@ -119,9 +119,9 @@ static struct slot *find_slot(const char *host, enum slot_state state)
 }
 
 /* Returns a free slot, else a cached one, else NULL. Also counts the running ones. */
-static struct slot *find_available_slot(size_t *running)
+static struct lookup_slot *find_available_slot(size_t *running)
 {
-    struct slot *available = NULL;
+    struct lookup_slot *available = NULL;
 
     *running = 0;
     for (size_t i = 0; i < VXC_CLIENT_LOOKUPS_MAX; i++) {
@@ -137,7 +137,7 @@ static struct slot *find_available_slot(size_t *running)
 
 static void *run_resolver(void *data)
 {
-    struct slot *slot = data;
+    struct lookup_slot *slot = data;
     struct vxc_addresses found;
     int saved_errno;
     int code;
@@ -157,7 +157,7 @@ static void *run_resolver(void *data)
     return NULL;
 }
 
-static int start_resolver(struct slot *slot, const char *host, uint64_t now_ms,
+static int start_resolver(struct lookup_slot *slot, const char *host, uint64_t now_ms,
                           struct vxc_error *err)
 {
     pthread_t thread;
@@ -218,11 +218,11 @@ static void register_fork_handlers(void)
 /* ---- starting and ending lookups ---- */
 
 /* Called with the lock. */
-static int join_or_start(struct vxc_lookup *lookup, const char *host, struct vxc_error *err)
+static int join_or_start_lookup(struct vxc_lookup *lookup, const char *host, struct vxc_error *err)
 {
     const uint64_t now_ms = vxc_clock_ms(vxc_clock_system());
-    struct slot *slot = find_slot(host, SLOT_CACHED);
-    struct slot *available;
+    struct lookup_slot *slot = find_slot(host, SLOT_CACHED);
+    struct lookup_slot *available;
     size_t running;
     int rv;
 
@@ -271,7 +271,7 @@ int vxc_lookup_begin(struct vxc_lookup *lookup, const char *host, struct vxc_err
     vxc_check(strlen(host) < VXC_ENDPOINT_HOST_MAX);
     (void)pthread_once(&once, register_fork_handlers);
     (void)pthread_mutex_lock(&lock);
-    rv = join_or_start(lookup, host, err);
+    rv = join_or_start_lookup(lookup, host, err);
     (void)pthread_mutex_unlock(&lock);
     return rv;
 }

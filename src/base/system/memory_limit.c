@@ -10,21 +10,21 @@
 #define NONE UINT64_MAX
 
 /* The file and keys under which a source reports its memory usage. */
-struct statistics {
+struct usage_file_keys {
     const char *file;
     const char *anonymous, *shared, *mapped;
 };
 
-static const struct statistics machine_keys = {"meminfo", "AnonPages:", "Shmem:", "Mapped:"};
-static const struct statistics v1_keys = {"memory.stat", "total_rss ", "total_shmem ",
-                                          "total_mapped_file "};
-static const struct statistics v2_keys = {"memory.stat", "anon ", "shmem ", "file_mapped "};
+static const struct usage_file_keys machine_keys = {"meminfo", "AnonPages:", "Shmem:", "Mapped:"};
+static const struct usage_file_keys v1_keys = {"memory.stat", "total_rss ", "total_shmem ",
+                                               "total_mapped_file "};
+static const struct usage_file_keys v2_keys = {"memory.stat", "anon ", "shmem ", "file_mapped "};
 
-struct search {
+struct limit_search {
     const char *root;
     struct vxc_memory_limit lowest;
     char directory[PATH_MAX]; /* of the lowest limit */
-    const struct statistics *statistics;
+    const struct usage_file_keys *statistics;
     bool hides_parents;
 };
 
@@ -54,8 +54,8 @@ static uint64_t parse_bytes(const char *line, const char *key)
 }
 
 /* Lowers the limit to the value of `key` in a file. Returns false if the file does not exist. */
-static bool read_limit(struct search *s, const char *directory, const char *name, const char *key,
-                       const struct statistics *statistics)
+static bool read_limit(struct limit_search *s, const char *directory, const char *name,
+                       const char *key, const struct usage_file_keys *statistics)
 {
     FILE *file = open_file(directory, name);
     uint64_t bytes = NONE;
@@ -78,7 +78,7 @@ static bool read_limit(struct search *s, const char *directory, const char *name
 }
 
 /* Removes the last component of a path, if that leaves at least `size_min` bytes. */
-static bool ascend(char *directory, size_t size_min)
+static bool strip_last_path_component(char *directory, size_t size_min)
 {
     char *slash = strrchr(directory + size_min, '/');
 
@@ -89,8 +89,8 @@ static bool ascend(char *directory, size_t size_min)
 }
 
 /* Writes the cgroup's path to `directory`. Returns the length of its mount point prefix. */
-static size_t find_group(const struct search *s, const char *hierarchy, const char *group,
-                         char directory[PATH_MAX])
+static size_t build_cgroup_path(const struct limit_search *s, const char *hierarchy,
+                                const char *group, char directory[PATH_MAX])
 {
     size_t size;
 
@@ -101,33 +101,33 @@ static size_t find_group(const struct search *s, const char *hierarchy, const ch
 }
 
 /* A container may have its own group mounted as the root, so some directories do not exist. */
-static void search_v1(struct search *s, const char *group)
+static void search_cgroup_v1_limits(struct limit_search *s, const char *group)
 {
     char directory[PATH_MAX], nearest[PATH_MAX] = "";
-    const size_t mount_size = find_group(s, "/memory", group, directory);
+    const size_t mount_size = build_cgroup_path(s, "/memory", group, directory);
 
     do {
         if (read_limit(s, directory, "memory.limit_in_bytes", "", &v1_keys) && nearest[0] == '\0') {
             memcpy(nearest, directory, sizeof nearest);
         }
-    } while (ascend(directory, mount_size));
+    } while (strip_last_path_component(directory, mount_size));
     if (nearest[0] != '\0') {
         /* hierarchical_memory_limit also covers the parent cgroups that a container hides */
         (void)read_limit(s, nearest, "memory.stat", "hierarchical_memory_limit ", &v1_keys);
     }
 }
 
-static void search_v2(struct search *s, const char *group)
+static void search_cgroup_v2_limits(struct limit_search *s, const char *group)
 {
     char directory[PATH_MAX];
-    const size_t mount_size = find_group(s, "", group, directory);
+    const size_t mount_size = build_cgroup_path(s, "", group, directory);
     FILE *type;
 
     do {
         (void)read_limit(s, directory, "memory.max", "", &v2_keys);
         /* Above this limit the kernel throttles the process, which is as bad as the OOM killer. */
         (void)read_limit(s, directory, "memory.high", "", &v2_keys);
-    } while (ascend(directory, mount_size));
+    } while (strip_last_path_component(directory, mount_size));
     type = open_file(directory, "cgroup.type"); /* every group has it, except the true root */
     if (type != NULL) {
         s->hides_parents = true;
@@ -136,7 +136,7 @@ static void search_v2(struct search *s, const char *group)
 }
 
 /* A line has a number, controllers and a group: "4:memory:/a/b", or "0::/a/b" in version 2. */
-static void search_line(struct search *s, char *line)
+static void search_cgroup_of_proc_line(struct limit_search *s, char *line)
 {
     char *controllers = strchr(line, ':');
     char *group = controllers == NULL ? NULL : strchr(controllers + 1, ':');
@@ -148,17 +148,17 @@ static void search_line(struct search *s, char *line)
     *controllers++ = *group++ = '\0';
     group[strcspn(group, "\n")] = '\0';
     if (controllers[0] == '\0') {
-        search_v2(s, group);
+        search_cgroup_v2_limits(s, group);
     }
     for (const char *name = strtok_r(controllers, ",", &rest); name != NULL;
          name = strtok_r(NULL, ",", &rest)) {
         if (strcmp(name, "memory") == 0) {
-            search_v1(s, group);
+            search_cgroup_v1_limits(s, group);
         }
     }
 }
 
-static void search_cgroups(struct search *s, const char *proc, int pid)
+static void search_cgroups(struct limit_search *s, const char *proc, int pid)
 {
     char name[32] = "self/cgroup", line[PATH_MAX];
     FILE *file;
@@ -171,7 +171,7 @@ static void search_cgroups(struct search *s, const char *proc, int pid)
         return;
     }
     while (fgets(line, sizeof line, file) != NULL) {
-        search_line(s, line);
+        search_cgroup_of_proc_line(s, line);
     }
     (void)fclose(file); /* opened for reading */
 }
@@ -183,9 +183,9 @@ static uint64_t bytes_or_zero(const char *line, const char *key)
     return bytes == NONE ? 0 : bytes;
 }
 
-static void read_usage(struct search *s)
+static void read_usage(struct limit_search *s)
 {
-    const struct statistics *names = s->statistics;
+    const struct usage_file_keys *names = s->statistics;
     FILE *file = open_file(s->directory, names->file);
     char line[128];
 
@@ -210,9 +210,9 @@ static uint64_t physical_bytes(void)
 
 struct vxc_memory_limit vxc_memory_limit_read(const char *root, int pid)
 {
-    struct search s = {.root = root,
-                       .lowest = {.bytes = physical_bytes(), .source = "physical memory"},
-                       .statistics = &machine_keys};
+    struct limit_search s = {.root = root,
+                             .lowest = {.bytes = physical_bytes(), .source = "physical memory"},
+                             .statistics = &machine_keys};
     char proc[PATH_MAX];
 
     (void)snprintf(proc, sizeof proc, "%s/proc", root);
@@ -237,7 +237,7 @@ struct vxc_memory_limit vxc_memory_limit_get(void)
     return limit;
 }
 
-void vxc_memory_limit_assume(uint64_t bytes)
+void vxc_memory_limit_assume_if_hidden(uint64_t bytes)
 {
     atomic_store(&assumed_bytes, bytes);
 }

@@ -26,6 +26,6 @@ struct vxc_memory_limit vxc_memory_limit_read(const char *root, int pid);
 
 /* From now on, vxc_memory_limit_get() returns at most `bytes` whenever a container may hide the
  * real limit (`may_be_hidden`). This applies to the whole process. */
-void vxc_memory_limit_assume(uint64_t bytes);
+void vxc_memory_limit_assume_if_hidden(uint64_t bytes);
 
 #endif

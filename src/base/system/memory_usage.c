@@ -23,7 +23,7 @@ static void read_text(const char *path, char *text, size_t size)
 }
 
 /* Parses the space-separated field at `index`; 0 if it is missing or the text is NULL. */
-static uint64_t field(const char *text, unsigned index)
+static uint64_t parse_numeric_field(const char *text, unsigned index)
 {
     for (; text != NULL && index > 0; index--) {
         text = strchr(text, ' ');
@@ -35,36 +35,36 @@ static uint64_t field(const char *text, unsigned index)
 /* The fields of statm, in pages: total, resident, and file-backed resident. */
 enum { STATM_RESIDENT = 1, STATM_FILES };
 
-uint64_t vxc_machine_memory_used(void)
+uint64_t vxc_process_anonymous_bytes(void)
 {
     char text[128];
     uint64_t resident;
 
     read_text("/proc/self/statm", text, sizeof text);
-    resident = field(text, STATM_RESIDENT);
-    return (resident - vxc_min_u64(resident, field(text, STATM_FILES))) *
+    resident = parse_numeric_field(text, STATM_RESIDENT);
+    return (resident - vxc_min_u64(resident, parse_numeric_field(text, STATM_FILES))) *
            (uint64_t)sysconf(_SC_PAGESIZE);
 }
 
-uint64_t vxc_machine_memory_mapped(void)
+uint64_t vxc_process_mapped_file_bytes(void)
 {
     char text[128];
 
     read_text("/proc/self/statm", text, sizeof text);
-    return field(text, STATM_FILES) * (uint64_t)sysconf(_SC_PAGESIZE);
+    return parse_numeric_field(text, STATM_FILES) * (uint64_t)sysconf(_SC_PAGESIZE);
 }
 
-uint64_t vxc_machine_major_faults(int thread_id)
+uint64_t vxc_process_thread_major_faults(int thread_id)
 {
     enum { MAJOR_FAULTS = 10 }; /* fields after the thread's name, which may contain spaces */
     char path[64], text[512];
 
     (void)snprintf(path, sizeof path, "/proc/self/task/%d/stat", thread_id);
     read_text(path, text, sizeof text);
-    return field(strrchr(text, ')'), MAJOR_FAULTS);
+    return parse_numeric_field(strrchr(text, ')'), MAJOR_FAULTS);
 }
 
-bool vxc_machine_allow_huge_pages(bool allowed)
+bool vxc_process_allow_huge_pages(bool allowed)
 {
     const bool was_allowed = prctl(PR_GET_THP_DISABLE, 0UL, 0UL, 0UL, 0UL) == 0;
 

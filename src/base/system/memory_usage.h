@@ -6,16 +6,16 @@
 #include <stdint.h>
 
 /* Bytes of anonymous memory that this process has resident; 0 = unknown. */
-uint64_t vxc_machine_memory_used(void);
+uint64_t vxc_process_anonymous_bytes(void);
 
 /* Resident bytes of this process's mapped files; 0 = unknown. */
-uint64_t vxc_machine_memory_mapped(void);
+uint64_t vxc_process_mapped_file_bytes(void);
 
 /* Major page faults of a thread of this process; 0 = none or unknown. */
-uint64_t vxc_machine_major_faults(int thread_id);
+uint64_t vxc_process_thread_major_faults(int thread_id);
 
 /* Sets whether this process may get new transparent huge pages; it keeps those that it has. Returns
  * whether the setting changed. */
-bool vxc_machine_allow_huge_pages(bool allowed);
+bool vxc_process_allow_huge_pages(bool allowed);
 
 #endif

@@ -34,7 +34,7 @@ int vxc_thread_create(pthread_t *thread, void *(*run)(void *data), void *data)
     return rv;
 }
 
-void vxc_thread_allow_sigbus(void)
+void vxc_thread_allow_sigbus_in_new_threads(void)
 {
     atomic_store(&allows_sigbus, true);
 }

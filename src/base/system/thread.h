@@ -12,7 +12,7 @@ int vxc_thread_create(pthread_t *thread, void *(*run)(void *data), void *data);
 
 /* Leaves SIGBUS unblocked in the threads that are started from now on. A fault that raises a
  * blocked signal kills the process, even if it has a handler. */
-void vxc_thread_allow_sigbus(void);
+void vxc_thread_allow_sigbus_in_new_threads(void);
 /* Unblocks SIGBUS in the calling thread, if it has been allowed. */
 void vxc_thread_unblock_sigbus(void);
 

@@ -11,7 +11,7 @@ static bool is_plain_ascii(uint8_t byte)
 }
 
 /* Bytes of the first character if it needs no escape, otherwise 0. */
-static size_t literal_size(const uint8_t *at, size_t left)
+static size_t unescaped_character_size(const uint8_t *at, size_t left)
 {
     uint32_t point;
     size_t size;
@@ -28,7 +28,7 @@ struct vxc_json_character vxc_json_encode_character(struct vxc_slice bytes,
 {
     static const char letters[] = "btn.fr"; /* U+0008 to U+000D; U+000B has none */
     static const char hex[] = "0123456789abcdef";
-    struct vxc_json_character c = {.size = literal_size(bytes.data, bytes.size)};
+    struct vxc_json_character c = {.size = unescaped_character_size(bytes.data, bytes.size)};
     uint32_t point = VXC_UNICODE_REPLACEMENT;
 
     if (c.size > 0) {
@@ -67,7 +67,7 @@ int vxc_json_append_string(struct vxc_buffer *out, struct vxc_slice bytes,
             continue;
         }
         const size_t size =
-            is_plain_ascii(byte) ? 1 : literal_size(bytes.data + at, bytes.size - at);
+            is_plain_ascii(byte) ? 1 : unescaped_character_size(bytes.data + at, bytes.size - at);
 
         if (size > 0) {
             at += size;

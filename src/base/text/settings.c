@@ -226,8 +226,8 @@ int vxc_settings_read(const char *path, struct vxc_buffer *text, vxc_settings_cb
     return read_settings(path, text, false, cb, data, err);
 }
 
-int vxc_settings_read_all(const char *path, struct vxc_buffer *text, vxc_settings_cb cb, void *data,
-                          struct vxc_error *err)
+int vxc_settings_read_past_errors(const char *path, struct vxc_buffer *text, vxc_settings_cb cb,
+                                  void *data, struct vxc_error *err)
 {
     return read_settings(path, text, true, cb, data, err);
 }

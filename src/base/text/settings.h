@@ -25,7 +25,7 @@ int vxc_settings_read(const char *path, struct vxc_buffer *text, vxc_settings_cb
 
 /* Like vxc_settings_read(), but continues after a malformed line, which it passes to `cb` without a
  * name and with the reason as the value. */
-int vxc_settings_read_all(const char *path, struct vxc_buffer *text, vxc_settings_cb cb, void *data,
-                          struct vxc_error *err);
+int vxc_settings_read_past_errors(const char *path, struct vxc_buffer *text, vxc_settings_cb cb,
+                                  void *data, struct vxc_error *err);
 
 #endif

@@ -6,7 +6,7 @@
 
 /* Returns the size of the next line of *rest and advances *rest to the line after it. A line has as
  * many whole words as fit in `width` bytes, and at least one. */
-static inline size_t vxc_wrap_next(const char **rest, size_t width)
+static inline size_t vxc_wrap_next_line(const char **rest, size_t width)
 {
     const char *text = *rest;
     size_t size = strcspn(text, " ");

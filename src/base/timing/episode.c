@@ -1,22 +1,23 @@
 #include "base/timing/episode.h"
 
-enum vxc_episode_change vxc_episode_update(struct vxc_episode *episode, bool holds, uint64_t now_ms,
-                                           uint64_t after_ms, uint64_t quiet_ms)
+enum vxc_debounced_condition_change
+vxc_debounced_condition_update(struct vxc_debounced_condition *condition, bool holds,
+                               uint64_t now_ms, uint64_t after_ms, uint64_t quiet_ms)
 {
     if (holds) {
-        episode->since_ms = episode->seen ? episode->since_ms : now_ms;
-        episode->seen = true;
-        episode->last_ms = now_ms;
-        if (!episode->reported && now_ms - episode->since_ms >= after_ms) {
-            episode->reported = true;
-            return VXC_EPISODE_BEGAN;
+        condition->since_ms = condition->seen ? condition->since_ms : now_ms;
+        condition->seen = true;
+        condition->last_ms = now_ms;
+        if (!condition->reported && now_ms - condition->since_ms >= after_ms) {
+            condition->reported = true;
+            return VXC_DEBOUNCED_CONDITION_BEGAN;
         }
-    } else if (episode->seen && now_ms >= episode->last_ms + quiet_ms) {
-        const bool was_reported = episode->reported;
+    } else if (condition->seen && now_ms >= condition->last_ms + quiet_ms) {
+        const bool was_reported = condition->reported;
 
-        episode->seen = false;
-        episode->reported = false;
-        return was_reported ? VXC_EPISODE_ENDED : VXC_EPISODE_UNCHANGED;
+        condition->seen = false;
+        condition->reported = false;
+        return was_reported ? VXC_DEBOUNCED_CONDITION_ENDED : VXC_DEBOUNCED_CONDITION_UNCHANGED;
     }
-    return VXC_EPISODE_UNCHANGED;
+    return VXC_DEBOUNCED_CONDITION_UNCHANGED;
 }

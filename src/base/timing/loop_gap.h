@@ -10,16 +10,16 @@
 #include <stdint.h>
 
 /* The gap since `last` if it exceeds `limit`, which makes it a pause; otherwise 0. */
-static inline uint64_t vxc_loop_gap_pause(uint64_t last, uint64_t now, uint64_t limit)
+static inline uint64_t vxc_loop_gap_if_over_limit(uint64_t last, uint64_t now, uint64_t limit)
 {
     return now > last + limit ? now - last : 0;
 }
 
 /* The time since `last`, but at most `limit`, so that a pause adds little to a measured
  * duration. */
-static inline uint64_t vxc_loop_gap_step(uint64_t last, uint64_t now, uint64_t limit)
+static inline uint64_t vxc_loop_gap_capped(uint64_t last, uint64_t now, uint64_t limit)
 {
-    return vxc_loop_gap_pause(last, now, limit) != 0 ? limit : now > last ? now - last : 0;
+    return vxc_loop_gap_if_over_limit(last, now, limit) != 0 ? limit : now > last ? now - last : 0;
 }
 
 #endif

@@ -26,21 +26,22 @@ static uint64_t backoff_ms(const struct vxc_client *client)
 
 static void fail_calls(struct vxc_client *client)
 {
-    struct waiter *waiter;
+    struct waiting_thread *waiter;
 
     TAILQ_FOREACH(waiter, &client->waiters, link)
     {
         if (waiter->for_ready) {
             waiter->denied = true;
-            vxc_waiter_complete(waiter);
+            vxc_waiting_thread_complete(waiter);
         }
     }
     client->denial.check_ms = vxc_client_now_ms(client) + CHECK_MS;
     client->error = client->denial.reason;
-    vxc_core_deny(client->core, client->denial.reason.text, vxc_client_now_ms(client));
+    vxc_core_fail_all_as_denied(client->core, client->denial.reason.text,
+                                vxc_client_now_ms(client));
 }
 
-void vxc_denial_begin(struct vxc_client *client, const char *reason)
+void vxc_auth_backoff_begin(struct vxc_client *client, const char *reason)
 {
     (void)vxc_error_set(&client->denial.reason, VXC_EDENIED, "%s", reason);
     client->denial.until_ms = vxc_client_now_ms(client) + backoff_ms(client);
@@ -52,7 +53,7 @@ void vxc_denial_begin(struct vxc_client *client, const char *reason)
     }
 }
 
-bool vxc_denial_turn(struct vxc_client *client)
+bool vxc_auth_backoff_turn(struct vxc_client *client)
 {
     const uint64_t now_ms = vxc_client_now_ms(client);
 
@@ -70,9 +71,9 @@ bool vxc_denial_turn(struct vxc_client *client)
     return false;
 }
 
-uint64_t vxc_denial_due_ms(const struct vxc_client *client)
+uint64_t vxc_auth_backoff_due_ms(const struct vxc_client *client)
 {
-    const struct waiter *waiter;
+    const struct waiting_thread *waiter;
 
     TAILQ_FOREACH(waiter, &client->waiters, link)
     {
@@ -80,20 +81,20 @@ uint64_t vxc_denial_due_ms(const struct vxc_client *client)
             return 0;
         }
     }
-    return vxc_core_has_callers(client->core)
+    return vxc_core_has_application_requests(client->core)
                ? 0
                : vxc_min_u64(client->denial.until_ms, client->denial.check_ms);
 }
 
-void vxc_denial_on_input(struct vxc_client *client)
+void vxc_auth_backoff_on_input(struct vxc_client *client)
 {
     client->denial.count = 0;
     /* Reconnect only if the new token file is valid: a half-written one must not cost a connection
      * that still serves other calls. */
-    if (vxc_core_take_denied(client->core) && vxc_identity_has_changed(client) &&
+    if (vxc_core_take_access_denied_flag(client->core) && vxc_identity_has_changed(client) &&
         (client->token_path == NULL || vxc_token_file_check(client->token_path, NULL) == 0)) {
         if (!vxc_core_is_authenticated(client->core)) {
-            vxc_tls_context_mark_denied(client->tls.context);
+            vxc_tls_context_note_server_denial(client->tls.context);
         }
         vxc_core_on_credentials_changed(client->core, vxc_client_now_ms(client));
     }

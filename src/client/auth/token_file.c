@@ -16,7 +16,7 @@
 #define ALPHANUMERIC "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
 #define REMEDY       "an operator can issue a token with vxc user set NAME --token-out FILE"
 
-struct contents {
+struct token_file_contents {
     char text[VXC_TOKEN_FILE_SIZE_MAX + 2]; /* one extra byte to detect excess, and a NUL */
     size_t size;
     bool from_pipe;
@@ -37,7 +37,7 @@ static bool await_input(int fd, uint64_t deadline_ms)
     return false;
 }
 
-static int read_contents(int fd, struct contents *contents, struct vxc_error *err)
+static int read_contents(int fd, struct token_file_contents *contents, struct vxc_error *err)
 {
     const uint64_t deadline_ms = vxc_clock_ms(vxc_clock_system()) + VXC_TOKEN_PIPE_WAIT_MS;
 
@@ -69,7 +69,7 @@ static bool is_pipe(const struct stat *status)
     return S_ISFIFO(status->st_mode) || S_ISCHR(status->st_mode);
 }
 
-static int read_file(const char *path, struct contents *contents, struct vxc_error *err)
+static int read_file(const char *path, struct token_file_contents *contents, struct vxc_error *err)
 {
     const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
     struct stat status;
@@ -93,7 +93,7 @@ static bool is_token(const char *text, size_t size)
            text[size - VXC_TOKEN_SECRET_SIZE - 1] == '.';
 }
 
-static int parse(const struct contents *contents, struct vxc_token_file *token,
+static int parse(const struct token_file_contents *contents, struct vxc_token_file *token,
                  struct vxc_error *err)
 {
     const char *text = contents->text;
@@ -127,7 +127,7 @@ static int parse(const struct contents *contents, struct vxc_token_file *token,
 
 int vxc_token_file_read(const char *path, struct vxc_token_file *token, struct vxc_error *err)
 {
-    struct contents contents = {.size = 0};
+    struct token_file_contents contents = {.size = 0};
     int rv = read_file(path, &contents, err);
 
     rv = rv != 0 ? rv : parse(&contents, token, err);

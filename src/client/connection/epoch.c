@@ -5,7 +5,7 @@
 #include <string.h>
 
 /* Returns VXC_CLIENT_CLUSTERS_MAX for an unknown cluster. */
-static size_t find(const struct vxc_epochs *epochs, const uint8_t *cluster_id)
+static size_t find(const struct vxc_cluster_epoch_table *epochs, const uint8_t *cluster_id)
 {
     size_t i = 0;
 
@@ -16,14 +16,15 @@ static size_t find(const struct vxc_epochs *epochs, const uint8_t *cluster_id)
     return i;
 }
 
-uint64_t vxc_epochs_highest(const struct vxc_epochs *epochs, const uint8_t *cluster_id)
+uint64_t vxc_epochs_highest(const struct vxc_cluster_epoch_table *epochs, const uint8_t *cluster_id)
 {
     const size_t i = find(epochs, cluster_id);
 
     return i < VXC_CLIENT_CLUSTERS_MAX ? epochs->clusters[i].epoch : 0;
 }
 
-void vxc_epochs_note(struct vxc_epochs *epochs, const uint8_t *cluster_id, uint64_t epoch)
+void vxc_epochs_note(struct vxc_cluster_epoch_table *epochs, const uint8_t *cluster_id,
+                     uint64_t epoch)
 {
     const size_t before = vxc_min_u64(find(epochs, cluster_id), VXC_CLIENT_CLUSTERS_MAX - 1);
     struct vxc_cluster_epoch seen = {

@@ -11,7 +11,7 @@
 #define VXC_EPOCHS_ID_SIZE 16u /* bytes of a cluster id */
 
 /* All zeros is the empty table. */
-struct vxc_epochs {
+struct vxc_cluster_epoch_table {
     struct vxc_cluster_epoch {
         uint8_t cluster_id[VXC_EPOCHS_ID_SIZE];
         uint64_t epoch;
@@ -19,14 +19,16 @@ struct vxc_epochs {
 };
 
 /* A release without sites reports epoch 0, which counts as 1. */
-static inline uint64_t vxc_epoch_of(uint64_t reported)
+static inline uint64_t vxc_epoch_or_default(uint64_t reported)
 {
     return reported == 0 ? 1 : reported;
 }
 
 /* Returns 0 for an unknown cluster. */
-uint64_t vxc_epochs_highest(const struct vxc_epochs *epochs, const uint8_t *cluster_id);
+uint64_t vxc_epochs_highest(const struct vxc_cluster_epoch_table *epochs,
+                            const uint8_t *cluster_id);
 /* A full table forgets the cluster that was seen least recently. */
-void vxc_epochs_note(struct vxc_epochs *epochs, const uint8_t *cluster_id, uint64_t epoch);
+void vxc_epochs_note(struct vxc_cluster_epoch_table *epochs, const uint8_t *cluster_id,
+                     uint64_t epoch);
 
 #endif

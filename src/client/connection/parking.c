@@ -56,7 +56,7 @@ static uint64_t earliest_close_ms(struct vxc_client *client, int fd, uint64_t se
     return seen_open_ms;
 }
 
-static void close_at(struct vxc_parking *parking, size_t index)
+static void close_parked_connection(struct vxc_parked_connections *parking, size_t index)
 {
     (void)close(parking->fds[index]);
     parking->count--;
@@ -64,20 +64,20 @@ static void close_at(struct vxc_parking *parking, size_t index)
             (parking->count - index) * sizeof parking->fds[0]);
 }
 
-void vxc_parking_close(struct vxc_client *client)
+void vxc_parked_connections_close_all(struct vxc_client *client)
 {
     while (client->parking.count > 0) {
-        close_at(&client->parking, 0);
+        close_parked_connection(&client->parking, 0);
     }
 }
 
-void vxc_parking_turn(struct vxc_client *client)
+void vxc_parked_connections_reap(struct vxc_client *client)
 {
-    struct vxc_parking *parking = &client->parking;
+    struct vxc_parked_connections *parking = &client->parking;
     uint64_t now_ms;
 
-    if (parking->count == 0 || !vxc_core_needs_parked(client->core)) {
-        vxc_parking_close(client);
+    if (parking->count == 0 || !vxc_core_needs_abandoned_open(client->core)) {
+        vxc_parked_connections_close_all(client);
         return;
     }
     now_ms = vxc_client_now_ms(client);
@@ -86,15 +86,15 @@ void vxc_parking_turn(struct vxc_client *client)
         if (is_closed_by_peer(parking->fds[i])) {
             vxc_core_on_closed(client->core,
                                earliest_close_ms(client, parking->fds[i], parking->checked_ms));
-            close_at(parking, i);
+            close_parked_connection(parking, i);
         }
     }
     parking->checked_ms = now_ms;
 }
 
-uint64_t vxc_parking_due_ms(const struct vxc_client *client)
+uint64_t vxc_parked_connections_check_due_ms(const struct vxc_client *client)
 {
-    const uint64_t interval_ms = vxc_core_park_check_ms(client->core);
+    const uint64_t interval_ms = vxc_core_close_check_interval_ms(client->core);
 
     if (client->parking.count > 0) {
         return client->parking.checked_ms + interval_ms;
@@ -102,48 +102,49 @@ uint64_t vxc_parking_due_ms(const struct vxc_client *client)
     /* A lock holder also polls its current connection. A TCP reset has no timestamp, so the grace
      * period would otherwise count from the start of the driver's last sleep, and the lock could be
      * in doubt immediately. */
-    return vxc_core_must_park(client->core) && vxc_core_has_locks(client->core)
+    return vxc_core_close_may_start_grace(client->core) && vxc_core_has_locks(client->core)
                ? client->seen_open_ms + interval_ms
                : UINT64_MAX;
 }
 
-void vxc_parking_check(struct vxc_client *client)
+void vxc_client_detect_closed_connections(struct vxc_client *client)
 {
-    vxc_parking_turn(client);
-    if (vxc_core_must_park(client->core) && is_closed_by_peer(client->fd)) {
+    vxc_parked_connections_reap(client);
+    if (vxc_core_close_may_start_grace(client->core) && is_closed_by_peer(client->fd)) {
         vxc_core_on_hangup(client->core,
                            earliest_close_ms(client, client->fd, client->seen_open_ms));
     }
 }
 
 /* Closes the oldest parked connections, although that can start the grace period. */
-static void evict(struct vxc_client *client, size_t count_max)
+static void close_oldest_parked_connections(struct vxc_client *client, size_t count_max)
 {
     while (client->parking.count > count_max) {
         vxc_core_on_closed(client->core, vxc_client_now_ms(client));
-        close_at(&client->parking, 0);
+        close_parked_connection(&client->parking, 0);
     }
 }
 
-void vxc_parking_on_disconnect(struct vxc_client *client, int why)
+void vxc_client_park_or_report_close(struct vxc_client *client, int why)
 {
-    struct vxc_parking *parking = &client->parking;
+    struct vxc_parked_connections *parking = &client->parking;
     const uint64_t now_ms = vxc_client_now_ms(client);
-    const bool parks = vxc_core_may_park(client->core, why) && !is_closed_by_peer(client->fd);
+    const bool parks =
+        vxc_core_may_keep_abandoned_open(client->core, why) && !is_closed_by_peer(client->fd);
 
-    vxc_parking_check(client);
+    vxc_client_detect_closed_connections(client);
     if (why == VXC_ELIMIT) { /* a parked connection may occupy the node's last slot */
-        evict(client, 0);
+        close_oldest_parked_connections(client, 0);
     }
     if (client->fd >= 0 && (parks || why == VXC_ETIMEOUT)) {
         reset_on_close(client->fd);
     }
     if (parks) {
-        evict(client, VXC_CLIENT_PARKED_MAX - 1);
+        close_oldest_parked_connections(client, VXC_CLIENT_PARKED_MAX - 1);
         parking->fds[parking->count++] = client->fd;
         parking->checked_ms = now_ms;
         client->fd = -1;
-    } else if (vxc_core_must_park(client->core)) {
+    } else if (vxc_core_close_may_start_grace(client->core)) {
         vxc_core_on_closed(client->core, now_ms);
     }
 }

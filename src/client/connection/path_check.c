@@ -23,7 +23,7 @@ static void close_socket(int fd)
     }
 }
 
-static bool is_accepted(int fd)
+static bool has_connect_succeeded(int fd)
 {
     return fd >= 0 && vxc_connect_result(fd, 0) == 0;
 }
@@ -36,7 +36,7 @@ void vxc_path_check_stop(struct vxc_client *client)
         (void)vxc_lookup_end(&check->lookup, NULL, NULL); /* discards the result */
     } else if (check->state == VXC_PATH_CONNECTING) {
         close_socket(check->primary_fd);
-        close_socket(check->witness_fd);
+        close_socket(check->control_fd);
     }
     check->state = VXC_PATH_IDLE;
 }
@@ -60,18 +60,18 @@ uint64_t vxc_path_check_due_ms(const struct vxc_client *client)
 
 /* Looks up another member to compare the primary with. On failure, there is no test, and the usual
  * timeout applies. */
-static void resolve_witness(struct vxc_client *client)
+static void begin_control_member_lookup(struct vxc_client *client)
 {
-    const struct vxc_endpoint *witness = vxc_router_witness(&client->router);
+    const struct vxc_endpoint *witness = vxc_router_pick_other_member(&client->router);
     struct vxc_path_check *check = &client->path_check;
 
     if (witness != NULL && vxc_lookup_begin(&check->lookup, witness->host, NULL) == 0) {
-        check->witness = *witness;
+        check->control_member = *witness;
         check->state = VXC_PATH_RESOLVING;
     }
 }
 
-static void connect_both(struct vxc_client *client)
+static void connect_to_primary_and_control(struct vxc_client *client)
 {
     struct vxc_path_check *check = &client->path_check;
     struct vxc_addresses found;
@@ -84,7 +84,7 @@ static void connect_both(struct vxc_client *client)
     if (vxc_lookup_end(&check->lookup, &found, NULL) == 0) {
         check->primary_fd =
             vxc_address_connect(&client->address, vxc_router_endpoint(&client->router)->port);
-        check->witness_fd = vxc_address_connect(&found.list[0], check->witness.port);
+        check->control_fd = vxc_address_connect(&found.list[0], check->control_member.port);
         check->due_ms = vxc_client_now_ms(client) + VXC_CLIENT_PATH_CHECK_MS;
         check->state = VXC_PATH_CONNECTING;
     }
@@ -93,8 +93,9 @@ static void connect_both(struct vxc_client *client)
 static bool finish_check(struct vxc_client *client)
 {
     struct vxc_path_check *check = &client->path_check;
-    const bool is_cut_off = is_accepted(check->witness_fd) && !is_accepted(check->primary_fd);
-    const bool leaves = is_cut_off && vxc_core_may_leave(client->core);
+    const bool is_cut_off =
+        has_connect_succeeded(check->control_fd) && !has_connect_succeeded(check->primary_fd);
+    const bool leaves = is_cut_off && vxc_core_may_disconnect_safely(client->core);
 
     vxc_router_note_reachable(&client->router, !is_cut_off);
     vxc_path_check_stop(client);
@@ -120,10 +121,10 @@ bool vxc_path_check_turn(struct vxc_client *client)
     if (check->state == VXC_PATH_IDLE) {
         check->silent_since_ms = silent_since_ms;
         check->tested_id = vxc_core_server(client->core)->node_id;
-        resolve_witness(client);
+        begin_control_member_lookup(client);
     }
     if (check->state == VXC_PATH_RESOLVING) {
-        connect_both(client);
+        connect_to_primary_and_control(client);
     }
     return false;
 }

@@ -25,7 +25,7 @@ static atomic_uint process_probe_count;
 
 void vxc_probes_stop(struct vxc_client *client)
 {
-    struct vxc_probes *probes = &client->probes;
+    struct vxc_primary_probes *probes = &client->probes;
 
     while (probes->count > 0) {
         vxc_client_free(probes->list[--probes->count]);
@@ -34,7 +34,7 @@ void vxc_probes_stop(struct vxc_client *client)
     probes->active = false;
 }
 
-void vxc_probes_abandon(struct vxc_client *client)
+void vxc_probes_abandon_after_fork(struct vxc_client *client)
 {
     for (size_t i = 0; i < client->probes.count; i++) {
         vxc_client_abandon(client->probes.list[i]);
@@ -49,7 +49,7 @@ void vxc_probes_on_disconnect(struct vxc_client *client, int why)
 
     client->probes.following = false;
     if (why == VXC_ETIMEOUT && !in_handshake && client->router.layout == VXC_LAYOUT_SITES &&
-        vxc_router_has_others(&client->router)) {
+        vxc_router_has_other_endpoints(&client->router)) {
         client->probes.active = true;
     }
 }
@@ -64,13 +64,14 @@ static uint64_t probe_start_ms(const struct vxc_client *client)
                : UINT64_MAX;
 }
 
-static bool is_served(const struct vxc_client *client)
+static bool has_usable_connection(const struct vxc_client *client)
 {
     return vxc_core_state(client->core) == VXC_CORE_READY &&
-           (!vxc_core_is_searching(client->core) || vxc_core_pending(client->core) == 0);
+           (!vxc_core_is_searching_for_primary(client->core) ||
+            vxc_core_pending(client->core) == 0);
 }
 
-static bool has_probe(const struct vxc_probes *probes, const struct vxc_endpoint *endpoint)
+static bool has_probe(const struct vxc_primary_probes *probes, const struct vxc_endpoint *endpoint)
 {
     for (size_t i = 0; i < probes->count; i++) {
         if (vxc_endpoints_equal(vxc_router_endpoint(&probes->list[i]->router), endpoint)) {
@@ -83,7 +84,7 @@ static bool has_probe(const struct vxc_probes *probes, const struct vxc_endpoint
 /* On failure, the client still tries that address itself. */
 static void add_probe(struct vxc_client *client, const struct vxc_endpoint *endpoint)
 {
-    struct vxc_probes *probes = &client->probes;
+    struct vxc_primary_probes *probes = &client->probes;
 
     if (atomic_fetch_add(&process_probe_count, 1) < VXC_CLIENT_PROBES_MAX &&
         vxc_client_create_probe(client, endpoint, &probes->list[probes->count]) == 0) {
@@ -96,7 +97,7 @@ static void add_probe(struct vxc_client *client, const struct vxc_endpoint *endp
 static void add_probes(struct vxc_client *client)
 {
     const struct vxc_router *router = &client->router;
-    const struct vxc_probes *probes = &client->probes;
+    const struct vxc_primary_probes *probes = &client->probes;
     /* A learned address gets the token only after its cluster id has been verified. */
     const size_t count =
         vxc_cluster_id_is_set(router->cluster_id) ? router->count : router->configured_count;
@@ -113,7 +114,7 @@ static void add_probes(struct vxc_client *client)
 /* ---- hello replies of probes ---- */
 
 /* Processes the probe's new hello reply. Returns true if the client can use that node. */
-static bool handle_report(struct vxc_client *client, const struct vxc_client *probe)
+static bool handle_probe_hello_reply(struct vxc_client *client, const struct vxc_client *probe)
 {
     const struct vxc_server *server = vxc_core_server(probe->core);
     struct vxc_router *router = &client->router;
@@ -124,10 +125,10 @@ static bool handle_report(struct vxc_client *client, const struct vxc_client *pr
             return false;
         }
         vxc_router_note_epoch(router, vxc_core_epoch(probe->core));
-        vxc_router_add(router, vxc_core_primary_address(probe->core));
+        vxc_router_add_learned_endpoint(router, vxc_core_primary_address(probe->core));
     }
-    return server->primary ||
-           !(vxc_core_needs_primary(client->core) || vxc_core_is_searching(client->core));
+    return server->primary || !(vxc_core_needs_primary(client->core) ||
+                                vxc_core_is_searching_for_primary(client->core));
 }
 
 /* Returns true if the probe has found a usable node. */
@@ -136,27 +137,27 @@ static bool drive_probe(struct vxc_client *client, size_t index, uint64_t now_ms
     struct vxc_client *probe = client->probes.list[index];
     uint64_t *reported_ms = &client->probes.reported_ms[index];
 
-    if (vxc_router_is_slowed(&client->router, now_ms) &&
+    if (vxc_router_search_is_throttled(&client->router, now_ms) &&
         now_ms < *reported_ms + 2 * VXC_CLIENT_PROBE_HELLO_MS) {
         return false; /* also delays the probe's next hello */
     }
     probe->router.attempt_ms_max = vxc_router_probe_attempt_ms(&client->router, &probe->router);
     (void)vxc_client_dispatch(probe); /* a probe has no callbacks */
-    if (!vxc_core_take_report(probe->core)) {
+    if (!vxc_core_take_probe_reply_flag(probe->core)) {
         return false;
     }
     *reported_ms = now_ms;
-    return handle_report(client, probe);
+    return handle_probe_hello_reply(client, probe);
 }
 
 const struct vxc_endpoint *vxc_probes_turn(struct vxc_client *client)
 {
     const uint64_t now_ms = vxc_client_now_ms(client);
     const bool is_silent = probe_start_ms(client) <= now_ms;
-    struct vxc_probes *probes = &client->probes;
+    struct vxc_primary_probes *probes = &client->probes;
     const struct vxc_endpoint *found = NULL;
 
-    if (client->denial.until_ms != 0 || (!is_silent && is_served(client))) {
+    if (client->denial.until_ms != 0 || (!is_silent && has_usable_connection(client))) {
         vxc_probes_stop(client);
         return NULL;
     }

@@ -8,8 +8,8 @@ void vxc_redirect_clear(struct vxc_redirect *redirect)
     memset(redirect, 0, sizeof *redirect);
 }
 
-void vxc_redirect_refused(struct vxc_redirect *redirect, const struct vxc_endpoint *from,
-                          const struct vxc_endpoint *named)
+void vxc_redirect_on_not_primary(struct vxc_redirect *redirect, const struct vxc_endpoint *from,
+                                 const struct vxc_endpoint *named)
 {
     if (named == NULL) {
         if (vxc_endpoints_equal(from, &redirect->follower) ||
@@ -29,8 +29,8 @@ void vxc_redirect_refused(struct vxc_redirect *redirect, const struct vxc_endpoi
     }
 }
 
-void vxc_redirect_failed(struct vxc_redirect *redirect, const struct vxc_endpoint *at,
-                         const char *reason)
+void vxc_redirect_on_connect_failed(struct vxc_redirect *redirect, const struct vxc_endpoint *at,
+                                    const char *reason)
 {
     if (vxc_endpoints_equal(at, &redirect->follower)) {
         vxc_redirect_clear(redirect); /* the follower's redirect may be outdated */

@@ -15,11 +15,11 @@ struct vxc_redirect {
 
 /* Records that the node at `from` is not the primary. `named` is the primary that it knows, or
  * NULL. */
-void vxc_redirect_refused(struct vxc_redirect *redirect, const struct vxc_endpoint *from,
-                          const struct vxc_endpoint *named);
+void vxc_redirect_on_not_primary(struct vxc_redirect *redirect, const struct vxc_endpoint *from,
+                                 const struct vxc_endpoint *named);
 /* Records that no usable connection could be made to this endpoint. */
-void vxc_redirect_failed(struct vxc_redirect *redirect, const struct vxc_endpoint *at,
-                         const char *reason);
+void vxc_redirect_on_connect_failed(struct vxc_redirect *redirect, const struct vxc_endpoint *at,
+                                    const char *reason);
 void vxc_redirect_clear(struct vxc_redirect *redirect);
 /* Writes the problem and its remedy, or "" unless a primary is known to be unreachable. */
 void vxc_redirect_describe(const struct vxc_redirect *redirect, char *text, size_t size);

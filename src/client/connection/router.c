@@ -73,8 +73,8 @@ static bool parse_address(struct vxc_slice address, struct vxc_endpoint *endpoin
     return true;
 }
 
-static bool is_among(const struct vxc_endpoint *endpoint, const struct vxc_slice *addresses,
-                     size_t count)
+static bool is_endpoint_in_addresses(const struct vxc_endpoint *endpoint,
+                                     const struct vxc_slice *addresses, size_t count)
 {
     struct vxc_endpoint other;
 
@@ -87,7 +87,7 @@ static bool is_among(const struct vxc_endpoint *endpoint, const struct vxc_slice
 }
 
 /* Whether this is the address of a configured endpoint other than the current one. */
-static bool names_other_endpoint(const struct vxc_router *router, const char *address)
+static bool is_other_configured_endpoint(const struct vxc_router *router, const char *address)
 {
     struct vxc_endpoint named;
     const size_t at = parse_address(vxc_slice_of_string(address), &named)
@@ -97,19 +97,21 @@ static bool names_other_endpoint(const struct vxc_router *router, const char *ad
     return at < router->configured_count && at != router->current;
 }
 
-void vxc_router_learn(struct vxc_router *router, const struct vxc_slice *addresses, size_t count)
+void vxc_router_replace_learned_endpoints(struct vxc_router *router,
+                                          const struct vxc_slice *addresses, size_t count)
 {
     size_t kept = router->configured_count, at = router->current;
     struct vxc_endpoint endpoint;
 
-    router->is_direct =
-        router->is_direct || is_among(vxc_router_endpoint(router), addresses, count);
+    router->is_direct = router->is_direct ||
+                        is_endpoint_in_addresses(vxc_router_endpoint(router), addresses, count);
     if (router->fixed) {
         return;
     }
     /* Always keep the current endpoint, because it has a connection. */
     for (size_t i = router->configured_count; i < router->count; i++) {
-        if (i != router->current && !is_among(&router->endpoints[i].endpoint, addresses, count)) {
+        if (i != router->current &&
+            !is_endpoint_in_addresses(&router->endpoints[i].endpoint, addresses, count)) {
             continue;
         }
         at = i == router->current ? kept : at;
@@ -124,19 +126,19 @@ void vxc_router_learn(struct vxc_router *router, const struct vxc_slice *address
     }
 }
 
-void vxc_router_learn_more(struct vxc_router *router, const struct vxc_slice *addresses,
-                           size_t count)
+void vxc_router_merge_learned_endpoints(struct vxc_router *router,
+                                        const struct vxc_slice *addresses, size_t count)
 {
     struct vxc_endpoint endpoint;
 
-    router->is_direct =
-        router->is_direct || is_among(vxc_router_endpoint(router), addresses, count);
+    router->is_direct = router->is_direct ||
+                        is_endpoint_in_addresses(vxc_router_endpoint(router), addresses, count);
     for (size_t i = 0; i < count; i++) {
         if (parse_address(addresses[i], &endpoint)) {
             const size_t at = find_or_add_endpoint(router, &endpoint);
 
             if (at == router->count) {
-                vxc_router_learn(router, addresses, count);
+                vxc_router_replace_learned_endpoints(router, addresses, count);
                 return;
             }
         }
@@ -173,7 +175,7 @@ void vxc_router_note_site(struct vxc_router *router, struct vxc_slice site)
     }
 }
 
-void vxc_router_add(struct vxc_router *router, const char *address)
+void vxc_router_add_learned_endpoint(struct vxc_router *router, const char *address)
 {
     struct vxc_endpoint endpoint;
 
@@ -194,13 +196,13 @@ uint64_t vxc_router_due_ms(const struct vxc_router *router)
     return router->endpoints[router->current].due_ms;
 }
 
-bool vxc_router_has_others(const struct vxc_router *router)
+bool vxc_router_has_other_endpoints(const struct vxc_router *router)
 {
     return router->count > 1;
 }
 
 /* Doubles `first_ms` for each failure of the current address. */
-static uint64_t grown_timeout_ms(const struct vxc_router *router, uint64_t first_ms)
+static uint64_t timeout_doubled_per_failure_ms(const struct vxc_router *router, uint64_t first_ms)
 {
     return vxc_backoff_delay(first_ms, VXC_CLIENT_TIMEOUT_GROWTH_MAX * first_ms,
                              router->endpoints[router->current].failures);
@@ -210,7 +212,7 @@ static uint64_t grown_timeout_ms(const struct vxc_router *router, uint64_t first
 static uint64_t timeout_with_backoff_ms(const struct vxc_router *router, uint64_t limit_ms,
                                         bool has_others)
 {
-    limit_ms = grown_timeout_ms(router, limit_ms);
+    limit_ms = timeout_doubled_per_failure_ms(router, limit_ms);
     if (!has_others || limit_ms > VXC_CLIENT_CONNECT_MS_MAX) {
         limit_ms = VXC_CLIENT_CONNECT_MS_MAX;
     }
@@ -220,14 +222,14 @@ static uint64_t timeout_with_backoff_ms(const struct vxc_router *router, uint64_
 uint64_t vxc_router_connect_timeout_ms(const struct vxc_router *router, bool is_last)
 {
     return timeout_with_backoff_ms(router, VXC_CLIENT_CONNECT_MS,
-                                   !is_last || vxc_router_has_others(router));
+                                   !is_last || vxc_router_has_other_endpoints(router));
 }
 
 uint64_t vxc_router_lookup_timeout_ms(const struct vxc_router *router, bool last_timed_out)
 {
     return timeout_with_backoff_ms(
         router, last_timed_out ? VXC_CLIENT_LOOKUP_MS_SILENT : VXC_CLIENT_LOOKUP_MS,
-        vxc_router_has_others(router));
+        vxc_router_has_other_endpoints(router));
 }
 
 uint64_t vxc_router_hello_timeout_ms(const struct vxc_router *router, bool is_last)
@@ -235,7 +237,7 @@ uint64_t vxc_router_hello_timeout_ms(const struct vxc_router *router, bool is_la
     if (router->is_probe) { /* a new connection may succeed long before TCP retransmits */
         return vxc_router_connect_timeout_ms(router, true);
     }
-    return !is_last || vxc_router_has_others(router)
+    return !is_last || vxc_router_has_other_endpoints(router)
                ? timeout_with_backoff_ms(router, VXC_CLIENT_HELLO_MS, true)
                : UINT64_MAX;
 }
@@ -243,7 +245,7 @@ uint64_t vxc_router_hello_timeout_ms(const struct vxc_router *router, bool is_la
 uint64_t vxc_router_probe_attempt_ms(const struct vxc_router *router,
                                      const struct vxc_router *probe)
 {
-    const uint64_t ms = grown_timeout_ms(probe, VXC_CLIENT_PROBE_CONNECT_MS);
+    const uint64_t ms = timeout_doubled_per_failure_ms(probe, VXC_CLIENT_PROBE_CONNECT_MS);
 
     return router->attempt_ms_max != 0 ? vxc_min_u64(ms, router->attempt_ms_max) : ms;
 }
@@ -253,7 +255,7 @@ size_t vxc_router_first_address(const struct vxc_router *router, size_t address_
     return router->endpoints[router->current].address_rotation % address_count;
 }
 
-bool vxc_router_is_slowed(const struct vxc_router *router, uint64_t now_ms)
+bool vxc_router_search_is_throttled(const struct vxc_router *router, uint64_t now_ms)
 {
     return router->search_began_ms != 0 &&
            now_ms - router->search_began_ms >= VXC_CLIENT_SEARCH_EAGER_MS;
@@ -271,7 +273,7 @@ static uint64_t random_between(struct vxc_router *router, uint64_t min, uint64_t
     return min + next_random(router) % (max - min + 1);
 }
 
-static uint64_t earliest_ms(const struct vxc_router *router, size_t at)
+static uint64_t endpoint_earliest_attempt_ms(const struct vxc_router *router, size_t at)
 {
     const struct vxc_router_endpoint *entry = &router->endpoints[at];
 
@@ -281,7 +283,7 @@ static uint64_t earliest_ms(const struct vxc_router *router, size_t at)
 /* Breaks a tie between endpoints. If the client may only be able to reach a load balancer, every
  * learned address can cost a timeout. So it tries a configured endpoint after each learned one, and
  * rotates the learned ones. */
-static bool is_preferred(const struct vxc_router *router, size_t at, size_t best)
+static bool wins_endpoint_tie(const struct vxc_router *router, size_t at, size_t best)
 {
     if (router->is_direct || best < router->configured_count) {
         return false;
@@ -299,22 +301,22 @@ static void select_next_endpoint(struct vxc_router *router, uint64_t now_ms)
 
     for (size_t i = 1; i <= router->count; i++) {
         const size_t at = (router->current + i) % router->count;
-        const uint64_t due_ms = earliest_ms(router, at);
+        const uint64_t due_ms = endpoint_earliest_attempt_ms(router, at);
         const uint64_t from_ms = due_ms > now_ms ? due_ms : now_ms;
-        if (from_ms < best_ms || (from_ms == best_ms && is_preferred(router, at, best))) {
+        if (from_ms < best_ms || (from_ms == best_ms && wins_endpoint_tie(router, at, best))) {
             best_ms = from_ms;
             best = at;
         }
     }
     router->current = best;
-    router->endpoints[best].due_ms = earliest_ms(router, best);
+    router->endpoints[best].due_ms = endpoint_earliest_attempt_ms(router, best);
 }
 
 /* Behind a load balancer, a pooled connection always leads to the same node. So the client opens a
  * new one at once if a primary exists elsewhere, and otherwise at growing intervals, in case this
  * node is partitioned. */
-bool vxc_router_may_pool(const struct vxc_router *router, const char *primary, uint64_t opened_ms,
-                         uint64_t now_ms)
+bool vxc_router_may_pool_connection(const struct vxc_router *router, const char *primary,
+                                    uint64_t opened_ms, uint64_t now_ms)
 {
     const uint64_t age_ms = now_ms - opened_ms, began_ms = router->search_began_ms;
     const uint64_t searched_ms = began_ms != 0 && began_ms < opened_ms ? opened_ms - began_ms : 0;
@@ -326,7 +328,7 @@ bool vxc_router_may_pool(const struct vxc_router *router, const char *primary, u
         return router->is_direct || router->configured_count > 1 ||
                router->current >= router->configured_count;
     }
-    return router->is_direct || names_other_endpoint(router, primary) ||
+    return router->is_direct || is_other_configured_endpoint(router, primary) ||
            (primary[0] == '\0' &&
             (router->configured_count > 1 || age_ms < VXC_CLIENT_POOLED_MS_MIN + 4 * searched_ms));
 }
@@ -349,7 +351,7 @@ void vxc_router_note_reachable(struct vxc_router *router, bool is_reachable)
 }
 
 /* Later endpoints are preferred, because a configured one may be another name of the primary. */
-const struct vxc_endpoint *vxc_router_witness(const struct vxc_router *router)
+const struct vxc_endpoint *vxc_router_pick_other_member(const struct vxc_router *router)
 {
     const struct vxc_router_endpoint *best = NULL;
 
@@ -381,12 +383,13 @@ bool vxc_cluster_id_is_set(const uint8_t *cluster_id)
     return memcmp(cluster_id, none, sizeof none) != 0;
 }
 
-bool vxc_router_is_learned(const struct vxc_router *router)
+bool vxc_router_endpoint_is_learned(const struct vxc_router *router)
 {
     return router->pinned || router->current >= router->configured_count;
 }
 
-int vxc_router_verify(struct vxc_router *router, const uint8_t *cluster_id, struct vxc_error *err)
+int vxc_router_verify_cluster_id(struct vxc_router *router, const uint8_t *cluster_id,
+                                 struct vxc_error *err)
 {
     const bool is_set = vxc_cluster_id_is_set(cluster_id);
 
@@ -396,7 +399,7 @@ int vxc_router_verify(struct vxc_router *router, const uint8_t *cluster_id, stru
     if (!is_set && router->current < router->configured_count) {
         return 0; /* the node has no cluster id yet */
     }
-    if (vxc_router_is_learned(router)) {
+    if (vxc_router_endpoint_is_learned(router)) {
         return vxc_error_set(err, VXC_EFOREIGN, "this address was learned from the cluster, but %s",
                              is_set && vxc_cluster_id_is_set(router->cluster_id)
                                  ? "leads to a different cluster"
@@ -411,8 +414,8 @@ int vxc_router_verify(struct vxc_router *router, const uint8_t *cluster_id, stru
     return 0;
 }
 
-int vxc_router_accept(struct vxc_router *router, const uint8_t *cluster_id, uint64_t epoch,
-                      struct vxc_error *err)
+int vxc_router_accept_cluster_and_epoch(struct vxc_router *router, const uint8_t *cluster_id,
+                                        uint64_t epoch, struct vxc_error *err)
 {
     /* A node without state has no cluster id yet, and is compared with the current cluster. */
     const uint64_t highest = vxc_cluster_id_is_set(cluster_id)
@@ -428,7 +431,7 @@ int vxc_router_accept(struct vxc_router *router, const uint8_t *cluster_id, uint
                              ", but a site failover has started epoch %" PRIu64,
                              epoch, highest);
     }
-    rv = vxc_router_verify(router, cluster_id, err);
+    rv = vxc_router_verify_cluster_id(router, cluster_id, err);
     if (rv != 0) {
         return rv;
     }
@@ -448,7 +451,7 @@ uint64_t vxc_router_epoch(const struct vxc_router *router)
 void vxc_router_note_epoch(struct vxc_router *router, uint64_t epoch)
 {
     /* After a failover, the delays and the redirect describe a cluster that no longer exists. */
-    if (epoch > vxc_epoch_of(vxc_router_epoch(router))) {
+    if (epoch > vxc_epoch_or_default(vxc_router_epoch(router))) {
         for (size_t i = 0; i < router->count; i++) {
             router->endpoints[i].due_ms = 0;
         }
@@ -458,7 +461,7 @@ void vxc_router_note_epoch(struct vxc_router *router, uint64_t epoch)
     vxc_epochs_note(&router->epochs, router->cluster_id, epoch);
 }
 
-bool vxc_router_is_outdated(const struct vxc_router *router, struct vxc_error *err)
+bool vxc_router_last_node_has_old_epoch(const struct vxc_router *router, struct vxc_error *err)
 {
     char text[VXC_ENDPOINT_TEXT_SIZE];
 
@@ -469,11 +472,12 @@ bool vxc_router_is_outdated(const struct vxc_router *router, struct vxc_error *e
     (void)vxc_error_set(err, VXC_ENOTPRIMARY,
                         "no usable node in epoch %" PRIu64 ": %s is in the older epoch %" PRIu64
                         ", from before a site failover; check that the active site is reachable",
-                        vxc_epoch_of(vxc_router_epoch(router)), text, router->outdated_epoch);
+                        vxc_epoch_or_default(vxc_router_epoch(router)), text,
+                        router->outdated_epoch);
     return true;
 }
 
-void vxc_router_pin(struct vxc_router *router, const uint8_t *cluster_id)
+void vxc_router_pin_cluster_id(struct vxc_router *router, const uint8_t *cluster_id)
 {
     if (vxc_cluster_id_is_set(cluster_id)) {
         memcpy(router->cluster_id, cluster_id, sizeof router->cluster_id);
@@ -494,7 +498,7 @@ void vxc_router_note_queued_handshake(struct vxc_router *router)
     router->endpoints[router->current].is_queued = true;
 }
 
-bool vxc_router_note_rejection(struct vxc_router *router)
+bool vxc_router_note_config_rejected(struct vxc_router *router)
 {
     router->endpoints[router->current].has_rejected = true;
     for (size_t i = 0; i < router->count; i++) {
@@ -505,7 +509,7 @@ bool vxc_router_note_rejection(struct vxc_router *router)
     return true;
 }
 
-void vxc_router_found(struct vxc_router *router)
+void vxc_router_on_node_usable(struct vxc_router *router)
 {
     for (size_t i = router->configured_count; !router->is_direct && i < router->count; i++) {
         router->endpoints[i].failures = 0; /* or the next search starts with the longest timeouts */
@@ -518,7 +522,7 @@ void vxc_router_found(struct vxc_router *router)
     vxc_redirect_clear(&router->redirect);
 }
 
-void vxc_router_failed(struct vxc_router *router, uint64_t now_ms, bool timed_out)
+void vxc_router_on_attempt_failed(struct vxc_router *router, uint64_t now_ms, bool timed_out)
 {
     struct vxc_router_endpoint *entry = &router->endpoints[router->current];
     const uint64_t first_ms =
@@ -526,7 +530,7 @@ void vxc_router_failed(struct vxc_router *router, uint64_t now_ms, bool timed_ou
     uint64_t delay_ms = vxc_backoff_delay(first_ms, VXC_CLIENT_RECONNECT_MS_MAX, entry->failures);
 
     /* A silent endpoint is likely to cost another timeout, so try the others first. */
-    if (timed_out && vxc_router_has_others(router)) {
+    if (timed_out && vxc_router_has_other_endpoints(router)) {
         delay_ms = VXC_CLIENT_RECONNECT_MS_MAX;
     }
     entry->failures++;
@@ -541,7 +545,7 @@ void vxc_router_failed(struct vxc_router *router, uint64_t now_ms, bool timed_ou
 static uint64_t search_delay_ms(struct vxc_router *router, uint64_t now_ms)
 {
     const uint64_t times =
-        vxc_router_is_slowed(router, now_ms) ? VXC_CLIENT_SEARCH_SLOWDOWN_FACTOR : 1;
+        vxc_router_search_is_throttled(router, now_ms) ? VXC_CLIENT_SEARCH_SLOWDOWN_FACTOR : 1;
 
     if (router->search_began_ms == 0) {
         router->search_began_ms = now_ms;
@@ -550,7 +554,7 @@ static uint64_t search_delay_ms(struct vxc_router *router, uint64_t now_ms)
                           times * VXC_CLIENT_SEARCH_MS_MAX);
 }
 
-void vxc_router_postponed(struct vxc_router *router, uint64_t now_ms)
+void vxc_router_on_node_not_ready(struct vxc_router *router, uint64_t now_ms)
 {
     struct vxc_router_endpoint *entry = &router->endpoints[router->current];
 
@@ -560,7 +564,7 @@ void vxc_router_postponed(struct vxc_router *router, uint64_t now_ms)
 }
 
 /* Whether the error means that the primary responded but cannot serve yet. */
-static bool is_temporary(int why)
+static bool is_primary_not_ready_error(int why)
 {
     return why == VXC_EBUSY || why == VXC_ENOQUORUM || why == VXC_EUNKNOWN || why == VXC_ENOSPC ||
            why == VXC_ENOMEM;
@@ -568,10 +572,10 @@ static bool is_temporary(int why)
 
 void vxc_router_note_failure(struct vxc_router *router, int why, const char *reason)
 {
-    if (is_temporary(why)) {
+    if (is_primary_not_ready_error(why)) {
         vxc_redirect_clear(&router->redirect);
     } else if (why != VXC_ENOTPRIMARY) {
-        vxc_redirect_failed(&router->redirect, vxc_router_endpoint(router), reason);
+        vxc_redirect_on_connect_failed(&router->redirect, vxc_router_endpoint(router), reason);
     }
 }
 
@@ -588,26 +592,28 @@ void vxc_router_on_disconnect(struct vxc_router *router, uint64_t now_ms, int wh
         router->endpoints[0].failures = 0;
         vxc_router_select(router, &router->endpoints[0].endpoint);
     } else if (why == VXC_ENOTPRIMARY) {
-        vxc_router_refused(router, now_ms, primary);
-    } else if (is_temporary(why)) {
-        vxc_router_postponed(router, now_ms);
+        vxc_router_on_not_primary(router, now_ms, primary);
+    } else if (is_primary_not_ready_error(why)) {
+        vxc_router_on_node_not_ready(router, now_ms);
     } else {
-        vxc_router_failed(router, now_ms, why == VXC_ETIMEOUT);
+        vxc_router_on_attempt_failed(router, now_ms, why == VXC_ETIMEOUT);
     }
 }
 
-void vxc_router_refused(struct vxc_router *router, uint64_t now_ms, const char *primary)
+void vxc_router_on_not_primary(struct vxc_router *router, uint64_t now_ms, const char *primary)
 {
     struct vxc_endpoint named;
     const bool is_named = parse_address(vxc_slice_of_string(primary), &named);
 
-    router->is_direct = router->is_direct || names_other_endpoint(router, primary);
-    vxc_router_postponed(router, now_ms);
-    vxc_redirect_refused(&router->redirect, vxc_router_endpoint(router), is_named ? &named : NULL);
+    router->is_direct = router->is_direct || is_other_configured_endpoint(router, primary);
+    vxc_router_on_node_not_ready(router, now_ms);
+    vxc_redirect_on_not_primary(&router->redirect, vxc_router_endpoint(router),
+                                is_named ? &named : NULL);
     if (is_named) {
         const size_t at = find_or_add_endpoint(router, &named);
         if (at == router->count) {
-            vxc_redirect_failed(&router->redirect, &named, "it is not a configured endpoint");
+            vxc_redirect_on_connect_failed(&router->redirect, &named,
+                                           "it is not a configured endpoint");
         } else if (at != router->current &&
                    (router->endpoints[at].due_ms <= now_ms || router->endpoints[at].is_queued)) {
             router->current = at;
@@ -630,12 +636,12 @@ void vxc_router_select(struct vxc_router *router, const struct vxc_endpoint *end
     }
 }
 
-bool vxc_router_is_fallback(const struct vxc_router *router, bool is_primary)
+bool vxc_router_is_stale_read_fallback(const struct vxc_router *router, bool is_primary)
 {
     return router->current != 0 && (is_primary || router->current >= router->configured_count);
 }
 
-void vxc_router_return_to_first(struct vxc_router *router)
+void vxc_router_return_to_first_endpoint(struct vxc_router *router)
 {
     router->returning = true;
     router->was_found = false; /* do not prefer this site: the first endpoint may be in another */

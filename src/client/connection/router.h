@@ -43,7 +43,7 @@ struct vxc_router_endpoint {
     bool remote;               /* in another site than the node that sent the member list */
 };
 
-enum vxc_layout { VXC_LAYOUT_UNKNOWN, VXC_LAYOUT_ONE_SITE, VXC_LAYOUT_SITES };
+enum vxc_site_layout { VXC_LAYOUT_UNKNOWN, VXC_LAYOUT_ONE_SITE, VXC_LAYOUT_SITES };
 
 struct vxc_router {
     struct vxc_router_endpoint endpoints[VXC_ROUTER_ENDPOINTS_MAX]; /* configured, then learned */
@@ -66,11 +66,11 @@ struct vxc_router {
         bool is_unreachable; /* the last attempt in this term got no connection */
     } primary;               /* from the last hello reply that named a primary */
 
-    struct vxc_epochs epochs;
+    struct vxc_cluster_epoch_table epochs;
     struct vxc_endpoint outdated; /* the last node that responded, if its epoch is outdated */
     uint64_t outdated_epoch;      /* that node's epoch; 0 = it was usable */
     bool has_members;             /* a member list of this cluster has arrived */
-    enum vxc_layout layout;       /* from the last member list, or guessed from a hello reply */
+    enum vxc_site_layout layout;  /* from the last member list, or guessed from a hello reply */
     bool has_nearby;              /* the member list's sender has other members in its site */
     bool was_found;               /* the current endpoint has served the client */
     uint64_t nearby_until_ms;     /* until then, other sites are tried only after a redirect */
@@ -97,13 +97,13 @@ uint64_t vxc_router_probe_attempt_ms(const struct vxc_router *router,
 /* The index of the resolved address to try first. */
 size_t vxc_router_first_address(const struct vxc_router *router, size_t address_count);
 /* Whether the search has taken so long that the nodes are polled less often. */
-bool vxc_router_is_slowed(const struct vxc_router *router, uint64_t now_ms);
-bool vxc_router_has_others(const struct vxc_router *router);
+bool vxc_router_search_is_throttled(const struct vxc_router *router, uint64_t now_ms);
+bool vxc_router_has_other_endpoints(const struct vxc_router *router);
 
 /* Whether the connection to the current endpoint may be pooled. `primary` is the address that the
  * node has named, "" if none, or NULL if its TLS handshake has timed out. */
-bool vxc_router_may_pool(const struct vxc_router *router, const char *primary, uint64_t opened_ms,
-                         uint64_t now_ms);
+bool vxc_router_may_pool_connection(const struct vxc_router *router, const char *primary,
+                                    uint64_t opened_ms, uint64_t now_ms);
 
 /* ---- an unreachable primary ---- */
 
@@ -113,28 +113,29 @@ void vxc_router_note_primary(struct vxc_router *router, struct vxc_slice address
  * vxc_router_on_disconnect(). */
 void vxc_router_note_reachable(struct vxc_router *router, bool is_reachable);
 /* Another member, with which to compare the path to the primary; NULL: there is none. */
-const struct vxc_endpoint *vxc_router_witness(const struct vxc_router *router);
+const struct vxc_endpoint *vxc_router_pick_other_member(const struct vxc_router *router);
 /* The term of an unreachable primary, to report in a hello; 0 = none. */
 uint64_t vxc_router_unreachable_term(const struct vxc_router *router);
 
 /* ---- cluster identity ---- */
 
 /* Whether the current endpoint came from a server rather than from the user. */
-bool vxc_router_is_learned(const struct vxc_router *router);
+bool vxc_router_endpoint_is_learned(const struct vxc_router *router);
 /* Checks the cluster id in a hello reply. VXC_EFOREIGN: the node must not be used. */
-int vxc_router_verify(struct vxc_router *router, const uint8_t *cluster_id, struct vxc_error *err);
+int vxc_router_verify_cluster_id(struct vxc_router *router, const uint8_t *cluster_id,
+                                 struct vxc_error *err);
 /* Checks the cluster id and the epoch, and records the epoch. VXC_ECONFLICT: the node is in a lower
  * epoch than one seen before, and must not be used. */
-int vxc_router_accept(struct vxc_router *router, const uint8_t *cluster_id, uint64_t epoch,
-                      struct vxc_error *err);
+int vxc_router_accept_cluster_and_epoch(struct vxc_router *router, const uint8_t *cluster_id,
+                                        uint64_t epoch, struct vxc_error *err);
 /* The highest epoch seen in the current cluster; 0: none yet. */
 uint64_t vxc_router_epoch(const struct vxc_router *router);
 /* Records an epoch of the current cluster. */
 void vxc_router_note_epoch(struct vxc_router *router, uint64_t epoch);
 /* Sets VXC_ENOTPRIMARY and returns true if the last node that responded is in a lower epoch. */
-bool vxc_router_is_outdated(const struct vxc_router *router, struct vxc_error *err);
+bool vxc_router_last_node_has_old_epoch(const struct vxc_router *router, struct vxc_error *err);
 /* Treats the configured endpoints as learned from this cluster. An id of zeros changes nothing. */
-void vxc_router_pin(struct vxc_router *router, const uint8_t *cluster_id);
+void vxc_router_pin_cluster_id(struct vxc_router *router, const uint8_t *cluster_id);
 /* A node that has no state yet reports an id of zeros. */
 bool vxc_cluster_id_is_set(const uint8_t *cluster_id);
 
@@ -143,20 +144,20 @@ bool vxc_cluster_id_is_set(const uint8_t *cluster_id);
 void vxc_router_begin_attempt(struct vxc_router *router);
 /* Records a rejection that only a configuration change can fix. Returns true if all endpoints have
  * rejected the client. The disconnect must be reported too. */
-bool vxc_router_note_rejection(struct vxc_router *router);
+bool vxc_router_note_config_rejected(struct vxc_router *router);
 /* Records that the attempt timed out while its TLS handshake waits at the node, and that the
  * connection is kept for reuse. If that node is the primary, the client returns to it as soon as a
  * follower redirects there again. Call it before vxc_router_on_disconnect(). */
 void vxc_router_note_queued_handshake(struct vxc_router *router);
 /* Resets the backoff, because the current node serves the client. */
-void vxc_router_found(struct vxc_router *router);
+void vxc_router_on_node_usable(struct vxc_router *router);
 /* Backs off after a failed connect, a broken connection or a timeout. */
-void vxc_router_failed(struct vxc_router *router, uint64_t now_ms, bool timed_out);
+void vxc_router_on_attempt_failed(struct vxc_router *router, uint64_t now_ms, bool timed_out);
 /* Moves on from a node that is not the primary. `primary` is the "host:port" that it named, or
  * "". */
-void vxc_router_refused(struct vxc_router *router, uint64_t now_ms, const char *primary);
+void vxc_router_on_not_primary(struct vxc_router *router, uint64_t now_ms, const char *primary);
 /* Schedules an early retry of a node that cannot serve yet. */
-void vxc_router_postponed(struct vxc_router *router, uint64_t now_ms);
+void vxc_router_on_node_not_ready(struct vxc_router *router, uint64_t now_ms);
 /* Chooses the next attempt. The error code `why` determines whether the node has failed, is not the
  * primary, or is not ready yet. */
 void vxc_router_on_disconnect(struct vxc_router *router, uint64_t now_ms, int why,
@@ -166,11 +167,12 @@ void vxc_router_on_disconnect(struct vxc_router *router, uint64_t now_ms, int wh
 void vxc_router_note_failure(struct vxc_router *router, int why, const char *reason);
 /* Replaces the learned endpoints with these members. Skips addresses that are invalid or do not
  * fit. */
-void vxc_router_learn(struct vxc_router *router, const struct vxc_slice *addresses, size_t count);
+void vxc_router_replace_learned_endpoints(struct vxc_router *router,
+                                          const struct vxc_slice *addresses, size_t count);
 /* Adds the members in a follower's list, which may be outdated. Drops addresses only to make
  * space. */
-void vxc_router_learn_more(struct vxc_router *router, const struct vxc_slice *addresses,
-                           size_t count);
+void vxc_router_merge_learned_endpoints(struct vxc_router *router,
+                                        const struct vxc_slice *addresses, size_t count);
 /* Call it after learning a member list. remote[i]: that member is in another site than the list's
  * sender. A follower's list may be outdated, so it cannot reduce the layout to one site. */
 void vxc_router_learn_sites(struct vxc_router *router, const struct vxc_slice *addresses,
@@ -179,7 +181,7 @@ void vxc_router_learn_sites(struct vxc_router *router, const struct vxc_slice *a
  * sites. */
 void vxc_router_note_site(struct vxc_router *router, struct vxc_slice site);
 /* Learns one more "host:port", if it is valid and fits. */
-void vxc_router_add(struct vxc_router *router, const char *address);
+void vxc_router_add_learned_endpoint(struct vxc_router *router, const char *address);
 
 /* ---- explicit selection ---- */
 
@@ -187,8 +189,8 @@ void vxc_router_add(struct vxc_router *router, const char *address);
  * disconnected. */
 void vxc_router_select(struct vxc_router *router, const struct vxc_endpoint *endpoint);
 /* Whether the current endpoint is a fallback for stale reads, which prefer the first endpoint. */
-bool vxc_router_is_fallback(const struct vxc_router *router, bool is_primary);
+bool vxc_router_is_stale_read_fallback(const struct vxc_router *router, bool is_primary);
 /* Selects the first endpoint for the attempt after the next disconnect. */
-void vxc_router_return_to_first(struct vxc_router *router);
+void vxc_router_return_to_first_endpoint(struct vxc_router *router);
 
 #endif

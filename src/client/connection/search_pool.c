@@ -30,12 +30,13 @@ bool vxc_search_pool_add(struct vxc_client *client, int why)
 {
     const bool in_handshake = client->tls.in_handshake;
     const char *primary = in_handshake ? NULL : vxc_core_primary_address(client->core);
-    const bool is_idle = in_handshake ? why == VXC_ETIMEOUT : vxc_core_may_pool(client->core);
+    const bool is_idle =
+        in_handshake ? why == VXC_ETIMEOUT : vxc_core_may_pool_connection(client->core);
 
     if (!is_idle || client->search_pool.count == VXC_CLIENT_POOLED_MAX ||
         vxc_client_tls_has_output(client) ||
-        !vxc_router_may_pool(&client->router, primary, client->opened_ms,
-                             vxc_client_now_ms(client))) {
+        !vxc_router_may_pool_connection(&client->router, primary, client->opened_ms,
+                                        vxc_client_now_ms(client))) {
         return false;
     }
     client->search_pool.list[client->search_pool.count++] = (struct vxc_pooled_connection){

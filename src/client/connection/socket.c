@@ -21,7 +21,7 @@ static void schedule_next_attempt(struct vxc_client *client)
 {
     vxc_endpoint_format(vxc_router_endpoint(&client->router), client->endpoint_text);
     client->connect_due_ms = vxc_router_due_ms(&client->router);
-    vxc_core_set_has_other_servers(client->core, vxc_router_has_others(&client->router));
+    vxc_core_set_has_other_servers(client->core, vxc_router_has_other_endpoints(&client->router));
 }
 
 void vxc_socket_close(struct vxc_client *client)
@@ -56,8 +56,9 @@ static enum vxc_failure_cause disconnect_cause(const struct vxc_client *client, 
         return VXC_FAILURE_OTHER;
     }
     if (client->tls.in_handshake) {
-        return vxc_tls_stream_problem(client->tls.stream)[0] != '\0' ? VXC_FAILURE_CERTIFICATE
-                                                                     : VXC_FAILURE_HANDSHAKE;
+        return vxc_tls_stream_certificate_error(client->tls.stream)[0] != '\0'
+                   ? VXC_FAILURE_CERTIFICATE
+                   : VXC_FAILURE_HANDSHAKE;
     }
     return why != VXC_ECLOSED && vxc_core_state(client->core) == VXC_CORE_HELLO
                ? VXC_FAILURE_HANDSHAKE
@@ -74,7 +75,7 @@ static void disconnect(struct vxc_client *client, int why)
         why == VXC_EDENIED && !client->connecting && vxc_core_server(client->core)->primary;
 
     client->disconnect_cause = disconnect_cause(client, why);
-    vxc_parking_on_disconnect(client, why);
+    vxc_client_park_or_report_close(client, why);
     vxc_probes_on_disconnect(client, why);
     if (why == VXC_EDENIED || why == VXC_ELIMIT) {
         vxc_search_pool_close(client);
@@ -85,9 +86,9 @@ static void disconnect(struct vxc_client *client, int why)
     vxc_socket_close(client);
     client->addresses_left = 0;
     /* A node that the client was leaving counts as not the primary, whatever the error. */
-    why = vxc_core_is_leaving(client->core) ? VXC_ENOTPRIMARY : why;
+    why = vxc_core_is_leaving_node(client->core) ? VXC_ENOTPRIMARY : why;
     if (denied_by_primary) {
-        vxc_router_found(&client->router); /* retry the same node */
+        vxc_router_on_node_usable(&client->router); /* retry the same node */
     } else {
         vxc_router_note_failure(&client->router, why, strip_endpoint_prefix(client, reason.text));
         vxc_router_on_disconnect(&client->router, now_ms, why,
@@ -110,9 +111,9 @@ static void disconnect_unreachable(struct vxc_client *client, int why, const cha
 }
 
 /* Disconnects after the configuration error in client->error, which only the user can fix. */
-static void disconnect_refused(struct vxc_client *client, int why)
+static void disconnect_on_config_error(struct vxc_client *client, int why)
 {
-    const bool by_all = vxc_router_note_rejection(&client->router);
+    const bool by_all = vxc_router_note_config_rejected(&client->router);
 
     client->refusal = client->error;
     client->refusal.code = VXC_ECLOSED;
@@ -130,11 +131,11 @@ void vxc_socket_on_members(void *data, const struct vxc_slice *addresses, size_t
     struct vxc_client *client = data;
 
     if (vxc_core_server(client->core)->primary) {
-        vxc_router_learn(&client->router, addresses, count);
+        vxc_router_replace_learned_endpoints(&client->router, addresses, count);
     } else {
-        vxc_router_learn_more(&client->router, addresses, count);
+        vxc_router_merge_learned_endpoints(&client->router, addresses, count);
     }
-    vxc_core_set_has_other_servers(client->core, vxc_router_has_others(&client->router));
+    vxc_core_set_has_other_servers(client->core, vxc_router_has_other_endpoints(&client->router));
 }
 
 /* ---- input ---- */
@@ -147,8 +148,8 @@ static bool handle_input(struct vxc_client *client, struct vxc_slice bytes)
 
     if (rv == VXC_EDENIED) {
         disconnect_because(client, rv, err.text);
-        vxc_tls_context_mark_denied(client->tls.context);
-        vxc_denial_begin(client, err.text);
+        vxc_tls_context_note_server_denial(client->tls.context);
+        vxc_auth_backoff_begin(client, err.text);
         return false;
     }
     if (rv != 0) {
@@ -156,7 +157,7 @@ static bool handle_input(struct vxc_client *client, struct vxc_slice bytes)
         client->error = err;
         client->found_other_cluster = rv == VXC_EFOREIGN && client->router.pinned;
         if (rv == VXC_EUNSUPPORTED || rv == VXC_EVERSION || client->found_other_cluster) {
-            disconnect_refused(client, rv);
+            disconnect_on_config_error(client, rv);
         } else {
             disconnect(client, rv);
         }
@@ -169,10 +170,10 @@ static bool handle_input(struct vxc_client *client, struct vxc_slice bytes)
         client->tls.handshake_timeouts = 0;
         client->refusal.code = 0;
         client->fails_on_refusals = false;
-        if (!vxc_core_is_searching(client->core)) {
-            vxc_router_found(&client->router);
+        if (!vxc_core_is_searching_for_primary(client->core)) {
+            vxc_router_on_node_usable(&client->router);
         }
-        vxc_denial_on_input(client);
+        vxc_auth_backoff_on_input(client);
     }
     return true;
 }
@@ -205,7 +206,7 @@ static bool handle_tls_input(struct vxc_client *client, struct vxc_slice bytes)
  * so the application's event loop could otherwise miss the change.
  */
 
-static void continue_next_turn(struct vxc_client *client)
+static void resume_connecting_next_turn(struct vxc_client *client)
 {
     client->connect_due_ms = vxc_client_now_ms(client);
 }
@@ -222,7 +223,7 @@ static void begin_lookup(struct vxc_client *client)
         return;
     }
     if (rv != 0) {
-        vxc_denial_begin(client, err.text);
+        vxc_auth_backoff_begin(client, err.text);
         return;
     }
     vxc_router_begin_attempt(&client->router);
@@ -262,7 +263,7 @@ static void finish_lookup(struct vxc_client *client)
     client->addresses_left = client->addresses.count;
     client->next_address = vxc_router_first_address(&client->router, client->addresses.count);
     if (had_fd) {
-        continue_next_turn(client);
+        resume_connecting_next_turn(client);
     }
 }
 
@@ -274,7 +275,7 @@ static uint64_t handshake_timeout_ms(const struct vxc_client *client)
                              client->tls.handshake_timeouts);
 }
 
-static void await_handshake(struct vxc_client *client)
+static void set_handshake_deadline(struct vxc_client *client)
 {
     client->addresses_left = 0;
     client->connect_due_ms = vxc_client_now_ms(client) + handshake_timeout_ms(client);
@@ -309,7 +310,7 @@ static void begin_connect(struct vxc_client *client)
     }
     client->connecting = true;
     if (client->tls.in_handshake) {
-        await_handshake(client);
+        set_handshake_deadline(client);
         return;
     }
     client->connect_due_ms =
@@ -337,7 +338,7 @@ static bool on_established(struct vxc_client *client)
     const int rv = vxc_identity_check_transport(client);
 
     if (rv != 0) {
-        disconnect_refused(client, rv);
+        disconnect_on_config_error(client, rv);
         return false;
     }
     client->connecting = false;
@@ -363,7 +364,7 @@ static void continue_handshake(struct vxc_client *client)
     } else if (rv != 0) {
         (void)vxc_error_prefix(&client->error, "%s", client->endpoint_text);
         if (rv == VXC_EPROTO) {
-            disconnect_refused(client, VXC_ECLOSED);
+            disconnect_on_config_error(client, VXC_ECLOSED);
         } else {
             disconnect(client, VXC_ECLOSED);
         }
@@ -385,7 +386,7 @@ static void begin_handshake(struct vxc_client *client)
         return;
     }
     client->tls.in_handshake = client->reached = true;
-    await_handshake(client);
+    set_handshake_deadline(client);
     continue_handshake(client);
 }
 
@@ -410,7 +411,7 @@ static void finish_connect(struct vxc_client *client)
         (void)on_established(client);
     } else if (client->addresses_left > 0) {
         vxc_socket_close(client);
-        continue_next_turn(client);
+        resume_connecting_next_turn(client);
     } else if (error == EINPROGRESS) {
         disconnect_unreachable(client, VXC_ETIMEOUT, "connection attempt timed out");
     } else {
@@ -424,7 +425,7 @@ static void advance_connect(struct vxc_client *client)
         finish_connect(client);
         return;
     }
-    if (vxc_denial_turn(client)) {
+    if (vxc_auth_backoff_turn(client)) {
         return;
     }
     if (!client->looking_up && client->addresses_left == 0 &&
@@ -446,7 +447,7 @@ static void advance_connect(struct vxc_client *client)
     }
 }
 
-const char *vxc_socket_describe_wait(const struct vxc_client *client)
+const char *vxc_socket_describe_connect_step(const struct vxc_client *client)
 {
     return client->looking_up         ? "host name lookup is still in progress"
            : client->tls.in_handshake ? "no response to the TLS handshake"
@@ -555,12 +556,12 @@ short vxc_socket_events(const struct vxc_client *client)
 
 uint64_t vxc_socket_due_ms(const struct vxc_client *client)
 {
-    const uint64_t due_ms =
-        vxc_min_u64(vxc_min_u64(vxc_core_due_ms(client->core), vxc_path_check_due_ms(client)),
-                    vxc_min_u64(vxc_probes_due_ms(client), vxc_parking_due_ms(client)));
+    const uint64_t due_ms = vxc_min_u64(
+        vxc_min_u64(vxc_core_due_ms(client->core), vxc_path_check_due_ms(client)),
+        vxc_min_u64(vxc_probes_due_ms(client), vxc_parked_connections_check_due_ms(client)));
 
     if (client->denial.until_ms != 0) {
-        return vxc_min_u64(due_ms, vxc_denial_due_ms(client));
+        return vxc_min_u64(due_ms, vxc_auth_backoff_due_ms(client));
     }
     return (client->fd < 0 || client->connecting) && client->connect_due_ms < due_ms
                ? client->connect_due_ms
@@ -570,9 +571,11 @@ uint64_t vxc_socket_due_ms(const struct vxc_client *client)
 /* ---- a turn ---- */
 
 /* Switches to the node that a probe has found, unless the current one has responded. */
-static void follow_probe(struct vxc_client *client, const struct vxc_endpoint *found)
+static void switch_to_node_found_by_probe(struct vxc_client *client,
+                                          const struct vxc_endpoint *found)
 {
-    if (vxc_core_state(client->core) > VXC_CORE_HELLO || vxc_core_must_park(client->core)) {
+    if (vxc_core_state(client->core) > VXC_CORE_HELLO ||
+        vxc_core_close_may_start_grace(client->core)) {
         return;
     }
     if (!vxc_endpoints_equal(found, vxc_router_endpoint(&client->router))) {
@@ -599,7 +602,7 @@ void vxc_socket_turn(struct vxc_client *client)
     if (client->fd >= 0 && !client->connecting) {
         read_socket(client);
     }
-    vxc_parking_turn(client);
+    vxc_parked_connections_reap(client);
     found = vxc_probes_turn(client);
     const int rv = vxc_core_tick(client->core, vxc_client_now_ms(client), &err);
     if (rv != 0) {
@@ -609,7 +612,7 @@ void vxc_socket_turn(struct vxc_client *client)
                            "no response from the server, and it accepts no new connection");
     }
     if (found != NULL) {
-        follow_probe(client, found);
+        switch_to_node_found_by_probe(client, found);
     }
     if (client->fd >= 0 && !client->connecting && write_socket(client) == VXC_ECLOSED) {
         on_write_error(client, errno);

@@ -39,18 +39,18 @@ int vxc_core_create(const struct vxc_core_options *options, struct vxc_core **ou
 
 void vxc_core_free(struct vxc_core *core)
 {
-    struct pending *p;
+    struct pending_request *p;
 
     if (core == NULL) {
         return;
     }
-    vxc_core_run_held_callbacks(core);
+    vxc_core_run_deferred_callbacks(core);
     vxc_waiters_requeue(core, UINT64_MAX);
     while ((p = TAILQ_FIRST(&core->pending)) != NULL) {
-        vxc_core_fail(core, p, VXC_ECANCELED,
-                      p->read || !vxc_core_may_have_executed(p)
-                          ? "the client was closed"
-                          : "the client was closed; the write may still take effect");
+        vxc_core_fail_request(core, p, VXC_ECANCELED,
+                              p->read || !vxc_core_may_have_executed(p)
+                                  ? "the client was closed"
+                                  : "the client was closed; the write may still take effect");
     }
     vxc_core_output_clear(core);
     vxc_core_forget_locks(core);
@@ -90,7 +90,7 @@ void vxc_core_notify(struct vxc_core *core, int type, uint64_t id, int64_t numbe
 
 void vxc_core_deliver_notice(struct vxc_core *core, const struct vxc_notice *notice)
 {
-    if (vxc_core_hold_notice(core, notice)) {
+    if (vxc_core_defer_notice_callback(core, notice)) {
         return;
     }
     core->callback_count++;
@@ -117,7 +117,7 @@ void vxc_core_after_callback(struct vxc_core *core)
 
 /* ---- requests ---- */
 
-static void leave_state(struct vxc_core *core, struct pending *p)
+static void undo_request_state_accounting(struct vxc_core *core, struct pending_request *p)
 {
     if (p->state == PENDING_SENT) {
         core->sent_count--;
@@ -127,9 +127,10 @@ static void leave_state(struct vxc_core *core, struct pending *p)
     }
 }
 
-void vxc_core_set_request_state(struct vxc_core *core, struct pending *p, enum pending_state state)
+void vxc_core_set_request_state(struct vxc_core *core, struct pending_request *p,
+                                enum pending_state state)
 {
-    leave_state(core, p);
+    undo_request_state_accounting(core, p);
     p->state = state;
     core->sent_count += state == PENDING_SENT;
     if (state == PENDING_QUEUED) {
@@ -138,21 +139,22 @@ void vxc_core_set_request_state(struct vxc_core *core, struct pending *p, enum p
 }
 
 /* Unlinks the request before its callback, which may submit another one. */
-void vxc_core_finish(struct vxc_core *core, struct pending *p, const struct vxc_reply *reply)
+void vxc_core_finish_request(struct vxc_core *core, struct pending_request *p,
+                             const struct vxc_reply *reply)
 {
     struct vxc_reply final = *reply;
 
-    leave_state(core, p);
+    undo_request_state_accounting(core, p);
     vxc_waiters_forget(core, p);
-    vxc_send_unlink(core, p);
+    vxc_send_queue_unlink(core, p);
     core->pending_count--;
     final.sequence = p->sequence;
-    vxc_core_output_release(core, p);
-    vxc_core_note_lock(core, p, &final);
+    vxc_core_output_copy_borrowed(core, p);
+    vxc_core_update_locks_on_reply(core, p, &final);
     if (p->kind == VXC_KIND_SESSION_CLOSE && final.code == 0) {
         core->session.is_attached = false;
     }
-    if (vxc_core_hold_reply(core, p, &final)) {
+    if (vxc_core_defer_reply_callback(core, p, &final)) {
         return;
     }
     core->callback_count++;
@@ -162,13 +164,15 @@ void vxc_core_finish(struct vxc_core *core, struct pending *p, const struct vxc_
     vxc_free(p);
 }
 
-void vxc_core_fail(struct vxc_core *core, struct pending *p, int code, const char *text)
+void vxc_core_fail_request(struct vxc_core *core, struct pending_request *p, int code,
+                           const char *text)
 {
     const struct vxc_reply reply = {.code = code, .message = text};
-    vxc_core_finish(core, p, &reply);
+    vxc_core_finish_request(core, p, &reply);
 }
 
-void vxc_core_fail_attempt(struct vxc_core *core, struct pending *p, int code, const char *reason)
+void vxc_core_fail_attempt(struct vxc_core *core, struct pending_request *p, int code,
+                           const char *reason)
 {
     struct vxc_error unknown = {0};
 
@@ -177,13 +181,13 @@ void vxc_core_fail_attempt(struct vxc_core *core, struct pending *p, int code, c
         core->denied_kind = p->kind;
     }
     if (p->read || !p->ever_sent || VXC_PLANTED(lease_refused_retry_fails)) {
-        vxc_core_fail(core, p, code, reason);
+        vxc_core_fail_request(core, p, code, reason);
         return;
     }
     (void)vxc_error_set(&unknown, VXC_EUNKNOWN,
                         "the response was lost and the retry %s (%.400s); the outcome is unknown",
                         code == VXC_EDENIED ? "was denied" : "failed", reason);
-    vxc_core_fail(core, p, unknown.code, unknown.text);
+    vxc_core_fail_request(core, p, unknown.code, unknown.text);
 }
 
 void vxc_core_become_ready(struct vxc_core *core, uint64_t now_ms)
@@ -195,12 +199,12 @@ void vxc_core_become_ready(struct vxc_core *core, uint64_t now_ms)
     if (core->server.node_id != core->silent_node) {
         core->silent_count = 0;
     }
-    vxc_send_waiting(core, now_ms);
+    vxc_send_queue_flush(core, now_ms);
     vxc_core_request_members(core, now_ms);
     vxc_core_notify(core, VXC_NOTICE_CONNECTED, core->session.id, 0, "");
 }
 
-void vxc_core_note_due(struct vxc_core *core, uint64_t due_ms)
+void vxc_core_schedule_deadline_check(struct vxc_core *core, uint64_t due_ms)
 {
     if (due_ms < core->next_due_ms) {
         core->next_due_ms = due_ms;
@@ -208,23 +212,24 @@ void vxc_core_note_due(struct vxc_core *core, uint64_t due_ms)
 }
 
 /* Appends a fully initialized request to the list. */
-static void add_pending(struct vxc_core *core, struct pending *p, uint64_t now_ms)
+static void add_pending(struct vxc_core *core, struct pending_request *p, uint64_t now_ms)
 {
     vxc_core_note_release(core, p);
     p->order = core->next_order++;
     core->pending_count++;
-    vxc_core_note_due(core, p->deadline_ms);
-    vxc_send_append(core, p, now_ms);
+    vxc_core_schedule_deadline_check(core, p->deadline_ms);
+    vxc_send_queue_append(core, p, now_ms);
 }
 
-static struct pending *new_pending(uint16_t kind, struct vxc_slice payload)
+static struct pending_request *new_pending(uint16_t kind, struct vxc_slice payload)
 {
-    struct pending *p = vxc_malloc(sizeof *p + payload.size);
+    struct pending_request *p = vxc_malloc(sizeof *p + payload.size);
 
     if (p == NULL) {
         return NULL;
     }
-    *p = (struct pending){.kind = kind, .state = PENDING_WAITING, .payload_size = payload.size};
+    *p = (struct pending_request){
+        .kind = kind, .state = PENDING_WAITING, .payload_size = payload.size};
     if (payload.size > 0) {
         memcpy(p->payload, payload.data, payload.size);
     }
@@ -237,18 +242,19 @@ static void ignore_reply(void *data, const struct vxc_reply *reply)
     (void)reply;
 }
 
-struct pending *vxc_core_new_internal(const struct vxc_request *request)
+struct pending_request *vxc_core_new_internal_request(const struct vxc_request *request)
 {
     struct vxc_buffer payload = {0};
-    struct pending *p = vxc_payload_write(request, &payload, NULL) == 0
-                            ? new_pending((uint16_t)request->operation, vxc_buffer_slice(&payload))
-                            : NULL;
+    struct pending_request *p =
+        vxc_payload_write(request, &payload, NULL) == 0
+            ? new_pending((uint16_t)request->operation, vxc_buffer_slice(&payload))
+            : NULL;
 
     vxc_buffer_free(&payload);
     return p;
 }
 
-void vxc_core_add_internal(struct vxc_core *core, struct pending *p)
+void vxc_core_queue_internal_request(struct vxc_core *core, struct pending_request *p)
 {
     p->internal = true;
     p->sequence = core->session.next_sequence++;
@@ -263,12 +269,13 @@ static bool may_return_to_first_endpoint(const struct vxc_core *core, uint64_t n
 {
     return (core->max_staleness_ms != 0 || core->stale_read_was_rejected) &&
            core->options.router != NULL && now_ms >= core->return_ms &&
-           vxc_router_is_fallback(core->options.router, core->server.primary) &&
+           vxc_router_is_stale_read_fallback(core->options.router, core->server.primary) &&
            !vxc_core_needs_primary(core);
 }
 
 /* Leaves the node if this new request is better sent to another one. */
-static void reconsider_node(struct vxc_core *core, const struct pending *p, uint64_t now_ms)
+static void switch_node_if_request_needs_it(struct vxc_core *core, const struct pending_request *p,
+                                            uint64_t now_ms)
 {
     if (!p->any_node) {
         core->return_ms = now_ms + VXC_CLIENT_RETURN_MS;
@@ -277,11 +284,11 @@ static void reconsider_node(struct vxc_core *core, const struct pending *p, uint
         return;
     }
     if (core->provisional && !p->any_node) {
-        vxc_core_start_leaving(core, now_ms);
+        vxc_core_start_leaving_node(core, now_ms);
     } else if (p->stale && may_return_to_first_endpoint(core, now_ms)) {
-        vxc_router_return_to_first(core->options.router);
-        vxc_core_start_leaving(core, now_ms);
-        vxc_core_note_due(core, now_ms);
+        vxc_router_return_to_first_endpoint(core->options.router);
+        vxc_core_start_leaving_node(core, now_ms);
+        vxc_core_schedule_deadline_check(core, now_ms);
     }
 }
 
@@ -293,7 +300,7 @@ int vxc_core_submit(struct vxc_core *core, const struct vxc_request *request, ui
                            core->session.id != 0 && !core->session.lost;
     const bool stale = read && (request->flags & VXC_REQUEST_STALE) != 0;
     struct vxc_buffer payload = {0};
-    struct pending *p = NULL;
+    struct pending_request *p = NULL;
     struct vxc_slice lent;
     size_t lent_at = 0;
     int rv;
@@ -319,12 +326,12 @@ int vxc_core_submit(struct vxc_core *core, const struct vxc_request *request, ui
     }
     p->read = read;
     p->accesses_data = p->kind == VXC_KIND_TRANSACTION || p->kind == VXC_KIND_FENCED_WRITE ||
-                       vxc_op_is_on_data(vxc_message_op(p->kind));
+                       vxc_op_is_on_collection_or_counter(vxc_message_op(p->kind));
     p->any_node = stale || request->operation == VXC_CALL_STATUS ||
                   request->operation == VXC_CALL_SITE_FAILOVER;
     p->stale = stale;
     p->sequence = sequenced ? core->session.next_sequence : 0;
-    if (vxc_core_prepare_lock(p, request) != 0) {
+    if (vxc_core_allocate_acquire_state(p, request) != 0) {
         vxc_free(p);
         return vxc_error_set(err, VXC_ENOMEM, "%s", vxc_strerror(VXC_ENOMEM));
     }
@@ -335,7 +342,7 @@ int vxc_core_submit(struct vxc_core *core, const struct vxc_request *request, ui
     p->timeout_ms = (uint32_t)vxc_min_u64(vxc_max_u64(deadline_ms, now_ms) - now_ms, UINT32_MAX);
     p->lent = lent;
     p->lent_at = lent_at;
-    reconsider_node(core, p, now_ms);
+    switch_node_if_request_needs_it(core, p, now_ms);
     add_pending(core, p, now_ms);
     return 0;
 }
@@ -343,7 +350,7 @@ int vxc_core_submit(struct vxc_core *core, const struct vxc_request *request, ui
 int vxc_core_close_session(struct vxc_core *core, uint64_t now_ms, uint64_t deadline_ms, void *data,
                            vxc_reply_cb on_reply)
 {
-    struct pending *p = new_pending(VXC_KIND_SESSION_CLOSE, vxc_slice(NULL, 0));
+    struct pending_request *p = new_pending(VXC_KIND_SESSION_CLOSE, vxc_slice(NULL, 0));
 
     if (p == NULL) {
         return VXC_ENOMEM;
@@ -379,7 +386,7 @@ void vxc_core_on_connected(struct vxc_core *core, uint64_t now_ms)
     /* A hello creates its namespace and discloses the token, and a learned address may lead to a
      * different cluster. Such an address gets a hello with neither first. */
     core->checks_cluster_id = core->options.router != NULL &&
-                              vxc_router_is_learned(core->options.router) &&
+                              vxc_router_endpoint_is_learned(core->options.router) &&
                               (core->namespace_name.size > 0 || core->token.size > 0);
     vxc_core_send_hello(core);
 }
@@ -401,7 +408,7 @@ static void limit_attempt_timeout(struct vxc_core *core)
 void vxc_core_on_disconnected(struct vxc_core *core, const char *reason)
 {
     const uint64_t sent_end = core->sent_bytes;
-    struct pending *p, *next;
+    struct pending_request *p, *next;
     char text[VXC_ERROR_TEXT_MAX];
     const bool was_ready = core->state == VXC_CORE_READY;
 
@@ -427,10 +434,10 @@ void vxc_core_on_disconnected(struct vxc_core *core, const char *reason)
         if (p->read || vxc_core_is_idempotent(p) || !p->ever_sent) {
             vxc_core_set_request_state(core, p, PENDING_WAITING);
         } else {
-            vxc_core_fail(core, p, VXC_EUNKNOWN, text);
+            vxc_core_fail_request(core, p, VXC_EUNKNOWN, text);
         }
     }
-    vxc_send_restart(core);
+    vxc_send_queue_restart(core);
     if (was_ready || !core->searching) { /* do not report each step of a search */
         vxc_core_notify(core, VXC_NOTICE_DISCONNECTED, 0, 0, reason);
     }
@@ -453,7 +460,7 @@ void vxc_core_set_hello_timeout_ms(struct vxc_core *core, uint64_t timeout_ms)
 
 bool vxc_core_needs_primary(const struct vxc_core *core)
 {
-    const struct pending *p;
+    const struct pending_request *p;
 
     TAILQ_FOREACH(p, &core->pending, link)
     {
@@ -465,9 +472,9 @@ bool vxc_core_needs_primary(const struct vxc_core *core)
 }
 
 /* Only a write without a sequence number cannot be retried. */
-bool vxc_core_may_leave(const struct vxc_core *core)
+bool vxc_core_may_disconnect_safely(const struct vxc_core *core)
 {
-    const struct pending *p;
+    const struct pending_request *p;
 
     TAILQ_FOREACH(p, &core->pending, link)
     {
@@ -479,7 +486,7 @@ bool vxc_core_may_leave(const struct vxc_core *core)
     return true;
 }
 
-void vxc_core_start_leaving(struct vxc_core *core, uint64_t now_ms)
+void vxc_core_start_leaving_node(struct vxc_core *core, uint64_t now_ms)
 {
     core->searching = true;
     core->server.primary = false;
@@ -502,10 +509,11 @@ bool vxc_core_primary_is_unreachable(const struct vxc_core *core, struct vxc_err
     return text[0] != '\0';
 }
 
-bool vxc_core_explain_wait(const struct vxc_core *core, struct vxc_error *err)
+bool vxc_core_explain_no_usable_primary(const struct vxc_core *core, struct vxc_error *err)
 {
     return vxc_core_primary_is_unreachable(core, err) ||
-           (core->options.router != NULL && vxc_router_is_outdated(core->options.router, err));
+           (core->options.router != NULL &&
+            vxc_router_last_node_has_old_epoch(core->options.router, err));
 }
 
 int vxc_core_error_not_primary(const struct vxc_core *core, struct vxc_error *err)
@@ -529,7 +537,7 @@ int vxc_core_input(struct vxc_core *core, struct vxc_slice bytes, uint64_t now_m
     size_t at = 0;
     int rv = vxc_buffer_append(&core->in, bytes.data, bytes.size);
 
-    vxc_core_check_doubt(core, now_ms); /* before a response can renew the lease */
+    vxc_core_notify_if_lease_in_doubt(core, now_ms); /* before a response can renew the lease */
     core->received_ms = now_ms;
     while (rv == 0 && core->state != VXC_CORE_DOWN) {
         struct vxc_frame frame;
@@ -577,12 +585,12 @@ uint64_t vxc_core_last_contact_ms(const struct vxc_core *core)
     return core->session.id != 0 ? core->lease_start_ms : core->received_ms;
 }
 
-bool vxc_core_is_leaving(const struct vxc_core *core)
+bool vxc_core_is_leaving_node(const struct vxc_core *core)
 {
     return core->state == VXC_CORE_READY && core->leaving;
 }
 
-bool vxc_core_is_searching(const struct vxc_core *core)
+bool vxc_core_is_searching_for_primary(const struct vxc_core *core)
 {
     return core->searching;
 }

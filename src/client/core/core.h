@@ -62,7 +62,7 @@ struct vxc_core_options {
     void (*on_members)(void *data, const struct vxc_slice *addresses, size_t count);
     /* Decides which cluster may be used. Borrowed; NULL = any. */
     struct vxc_router *router;
-    bool is_probe; /* only repeats its hello; see vxc_core_take_report() */
+    bool is_probe; /* only repeats its hello; see vxc_core_take_probe_reply_flag() */
 };
 
 enum vxc_core_state { VXC_CORE_DOWN, VXC_CORE_HELLO, VXC_CORE_SESSION, VXC_CORE_READY };
@@ -76,15 +76,15 @@ void vxc_core_free(struct vxc_core *core);
 void vxc_core_on_connected(struct vxc_core *core, uint64_t now_ms);
 /* Whether closing the connection can start the session's grace period. If so, the driver must
  * either park it (keep it open but unused) or call vxc_core_on_closed(). */
-bool vxc_core_must_park(const struct vxc_core *core);
+bool vxc_core_close_may_start_grace(const struct vxc_core *core);
 /* Whether a connection that is dropped with this code can be parked. */
-bool vxc_core_may_park(const struct vxc_core *core, int why);
+bool vxc_core_may_keep_abandoned_open(const struct vxc_core *core, int why);
 /* Whether abandoned connections must stay open, because closing them would start the session's
  * grace period. */
-bool vxc_core_needs_parked(const struct vxc_core *core);
+bool vxc_core_needs_abandoned_open(const struct vxc_core *core);
 /* How often the driver checks whether the server has closed an abandoned connection or, while a
  * lock is held, the current one. */
-uint64_t vxc_core_park_check_ms(const struct vxc_core *core);
+uint64_t vxc_core_close_check_interval_ms(const struct vxc_core *core);
 /* Reports a close, by either side, that can start the grace period. It happened at closed_ms or
  * later. */
 void vxc_core_on_closed(struct vxc_core *core, uint64_t closed_ms);
@@ -94,13 +94,13 @@ void vxc_core_on_closed(struct vxc_core *core, uint64_t closed_ms);
 void vxc_core_on_hangup(struct vxc_core *core, uint64_t closed_ms);
 /* Whether the connection has carried only hellos, all answered by a node that is not the primary.
  * The driver may then pool it, and later pass it to vxc_core_on_connected() like a new one. */
-bool vxc_core_may_pool(const struct vxc_core *core);
+bool vxc_core_may_pool_connection(const struct vxc_core *core);
 /* Get and set the bytes sent on this connection. The server's lease renewals refer to this count,
  * so restore it for a pooled connection, directly after vxc_core_on_connected(). */
 uint64_t vxc_core_sent_bytes(const struct vxc_core *core);
 void vxc_core_set_sent_bytes(struct vxc_core *core, uint64_t sent_bytes);
 /* False if dropping the connection now would leave the outcome of a write unknown. */
-bool vxc_core_may_leave(const struct vxc_core *core);
+bool vxc_core_may_disconnect_safely(const struct vxc_core *core);
 /* Fails the requests that cannot be retried with VXC_EUNKNOWN, and keeps the others. */
 void vxc_core_on_disconnected(struct vxc_core *core, const char *reason);
 
@@ -117,7 +117,7 @@ void vxc_core_set_hello_timeout_ms(struct vxc_core *core, uint64_t timeout_ms);
  * - VXC_ENOTPRIMARY: connect to vxc_core_primary_address(), or search for the primary.
  * - VXC_EBUSY, VXC_ENOQUORUM, VXC_EUNKNOWN: the server cannot provide a session yet; retry soon.
  * - VXC_ECONFLICT: the node is in an older epoch.
- * - VXC_EDENIED: authentication failed; disconnect, then call vxc_core_deny(). */
+ * - VXC_EDENIED: authentication failed; disconnect, then call vxc_core_fail_all_as_denied(). */
 int vxc_core_input(struct vxc_core *core, struct vxc_slice bytes, uint64_t now_ms,
                    struct vxc_error *err);
 /* Returns the output as slices, which may point to values borrowed from callers. They are valid
@@ -147,15 +147,15 @@ void vxc_core_on_credentials_changed(struct vxc_core *core, uint64_t now_ms);
 /* Whether the server has confirmed the credential. Earlier releases never do. */
 bool vxc_core_is_authenticated(const struct vxc_core *core);
 /* Whether any response has been VXC_EDENIED since the last call. */
-bool vxc_core_take_denied(struct vxc_core *core);
+bool vxc_core_take_access_denied_flag(struct vxc_core *core);
 /* The kind of the last request that was denied; 0 = none. */
 uint16_t vxc_core_denied_kind(const struct vxc_core *core);
 /* While disconnected, fails all requests, and the wait for a session, with VXC_EDENIED. A write
  * that may have been applied gets VXC_EUNKNOWN. An open session is kept until the client has been
  * denied for its whole timeout. */
-void vxc_core_deny(struct vxc_core *core, const char *reason, uint64_t now_ms);
-/* Whether vxc_core_deny() would fail a request or a wait for a session. */
-bool vxc_core_has_callers(const struct vxc_core *core);
+void vxc_core_fail_all_as_denied(struct vxc_core *core, const char *reason, uint64_t now_ms);
+/* Whether vxc_core_fail_all_as_denied() would fail a request or a wait for a session. */
+bool vxc_core_has_application_requests(const struct vxc_core *core);
 
 /* ---- requests ---- */
 
@@ -170,9 +170,9 @@ void vxc_core_expire_all(struct vxc_core *core, uint64_t now_ms);
 /* While `hold` is set, callbacks are deferred, except those of blocking calls and of session setup.
  * If the notices exceed VXC_CLIENT_HELD_BYTES_MAX, one VXC_NOTICE_RESYNC replaces the watch
  * events. */
-void vxc_core_hold_callbacks(struct vxc_core *core, bool hold);
-bool vxc_core_has_held_callbacks(const struct vxc_core *core);
-void vxc_core_run_held_callbacks(struct vxc_core *core);
+void vxc_core_defer_callbacks(struct vxc_core *core, bool hold);
+bool vxc_core_has_deferred_callbacks(const struct vxc_core *core);
+void vxc_core_run_deferred_callbacks(struct vxc_core *core);
 
 /* ---- the session ---- */
 
@@ -207,7 +207,7 @@ const char *vxc_core_lost_reason(const struct vxc_core *core);
 /* The session timeout, or 0 if no session needs to be opened or kept alive. That includes a
  * disconnected one after vxc_core_keep_full_lease(). */
 uint32_t vxc_core_lease_ms(const struct vxc_core *core);
-uint64_t vxc_core_sequence(const struct vxc_core *core); /* the next sequence number */
+uint64_t vxc_core_next_sequence(const struct vxc_core *core); /* the next sequence number */
 
 /* ---- inspection ---- */
 
@@ -216,11 +216,11 @@ uint64_t vxc_core_callback_count(const struct vxc_core *core);
 /* When input last arrived or, with a session, when the lease last started. 0 = never. */
 uint64_t vxc_core_last_contact_ms(const struct vxc_core *core);
 /* Whether the client is about to disconnect to find another node. */
-bool vxc_core_is_leaving(const struct vxc_core *core);
+bool vxc_core_is_leaving_node(const struct vxc_core *core);
 /* Whether the last response to a hello was an error. */
 bool vxc_core_was_hello_rejected(const struct vxc_core *core);
 /* Whether the client is searching for the primary. */
-bool vxc_core_is_searching(const struct vxc_core *core);
+bool vxc_core_is_searching_for_primary(const struct vxc_core *core);
 const struct vxc_server *vxc_core_server(const struct vxc_core *core);
 /* The primary's address according to the server; "" if unknown or if the server is the primary. */
 const char *vxc_core_primary_address(const struct vxc_core *core);
@@ -230,7 +230,7 @@ const char *vxc_core_disconnect_reason(const struct vxc_core *core);
 /* Sets VXC_ENOTPRIMARY and returns true if a node names a primary that cannot be reached. */
 bool vxc_core_primary_is_unreachable(const struct vxc_core *core, struct vxc_error *err);
 /* Like vxc_core_primary_is_unreachable(), but also true if only nodes in an older epoch respond. */
-bool vxc_core_explain_wait(const struct vxc_core *core, struct vxc_error *err);
+bool vxc_core_explain_no_usable_primary(const struct vxc_core *core, struct vxc_error *err);
 /* Whether any request, or the session, needs the primary. */
 bool vxc_core_needs_primary(const struct vxc_core *core);
 /* The epoch of the node that vxc_core_server() describes. */
@@ -238,12 +238,12 @@ uint64_t vxc_core_epoch(const struct vxc_core *core);
 /* Since when a ping has been unanswered and nothing else has arrived; UINT64_MAX if none is. */
 uint64_t vxc_core_silent_since_ms(const struct vxc_core *core);
 /* For a probe: whether a hello reply has arrived since the last call. */
-bool vxc_core_take_report(struct vxc_core *core);
+bool vxc_core_take_probe_reply_flag(struct vxc_core *core);
 
-unsigned vxc_core_levels(const struct vxc_core *core); /* see auth/levels.h */
+unsigned vxc_core_permission_levels(const struct vxc_core *core); /* see auth/levels.h */
 
 /* Aborts unless the core is consistent. Do not call it from a callback. `step` counts the calls, as
- * for vxc_scan_is_due(). */
+ * for vxc_invariant_scan_is_due(). */
 void vxc_core_invariant(const struct vxc_core *core, uint64_t step);
 
 #endif

@@ -19,7 +19,7 @@ void vxc_core_on_credentials_changed(struct vxc_core *core, uint64_t now_ms)
     core->refused_ms = 0;
     if (core->state == VXC_CORE_READY) {
         core->changing_credentials = true;
-        vxc_core_start_leaving(core, now_ms);
+        vxc_core_start_leaving_node(core, now_ms);
     }
 }
 
@@ -28,7 +28,7 @@ bool vxc_core_is_authenticated(const struct vxc_core *core)
     return core->authenticated;
 }
 
-bool vxc_core_take_denied(struct vxc_core *core)
+bool vxc_core_take_access_denied_flag(struct vxc_core *core)
 {
     const bool denied = core->denied;
 
@@ -49,8 +49,8 @@ bool vxc_core_can_retry_at_primary(const struct vxc_core *core)
            (core->options.router == NULL || !core->options.router->fixed);
 }
 
-int vxc_core_on_refusal(struct vxc_core *core, struct vxc_slice refusal, uint64_t now_ms,
-                        struct vxc_error *err)
+int vxc_core_on_credential_refused(struct vxc_core *core, struct vxc_slice refusal, uint64_t now_ms,
+                                   struct vxc_error *err)
 {
     if (core->server.primary) {
         core->refused_ms = 0;
@@ -74,10 +74,10 @@ int vxc_core_on_refusal(struct vxc_core *core, struct vxc_slice refusal, uint64_
 /* Skips requests that the callbacks submit, so that the loop terminates. */
 static void deny_requests(struct vxc_core *core, const char *reason)
 {
-    struct pending *p = TAILQ_FIRST(&core->pending);
+    struct pending_request *p = TAILQ_FIRST(&core->pending);
 
     for (size_t left = core->pending_count; left > 0; left--) {
-        struct pending *const next = TAILQ_NEXT(p, link);
+        struct pending_request *const next = TAILQ_NEXT(p, link);
 
         if (!p->internal) {
             vxc_core_fail_attempt(core, p, VXC_EDENIED, reason);
@@ -86,7 +86,7 @@ static void deny_requests(struct vxc_core *core, const char *reason)
     }
 }
 
-void vxc_core_deny(struct vxc_core *core, const char *reason, uint64_t now_ms)
+void vxc_core_fail_all_as_denied(struct vxc_core *core, const char *reason, uint64_t now_ms)
 {
     struct core_session *s = &core->session;
     struct vxc_error expired = {0};
@@ -106,9 +106,9 @@ void vxc_core_deny(struct vxc_core *core, const char *reason, uint64_t now_ms)
     }
 }
 
-bool vxc_core_has_callers(const struct vxc_core *core)
+bool vxc_core_has_application_requests(const struct vxc_core *core)
 {
-    const struct pending *p;
+    const struct pending_request *p;
 
     TAILQ_FOREACH(p, &core->pending, link)
     {

@@ -4,19 +4,19 @@
 #include "base/memory.h"
 #include "client/core/internal.h"
 
-struct held_notice {
-    struct held held; /* must be the first field */
+struct deferred_notice {
+    struct deferred_callback held; /* must be the first field */
     struct vxc_notice notice;
     uint8_t bytes[];
 };
 
 /* A deep copy of a reply. */
-struct held_reply {
+struct deferred_reply {
     struct vxc_reply reply;
     uint8_t bytes[];
 };
 
-static size_t copy_size(struct vxc_bytes *const *parts, size_t count, const char *text)
+static size_t total_size_of_parts(struct vxc_bytes *const *parts, size_t count, const char *text)
 {
     size_t size = strlen(text) + 1;
 
@@ -51,25 +51,26 @@ static const char *copy_parts(uint8_t *bytes, struct vxc_bytes *const *parts, si
 
 /* ---- deferring ---- */
 
-bool vxc_core_hold_reply(struct vxc_core *core, struct pending *p, const struct vxc_reply *reply)
+bool vxc_core_defer_reply_callback(struct vxc_core *core, struct pending_request *p,
+                                   const struct vxc_reply *reply)
 {
     struct vxc_reply own = *reply;
     struct vxc_bytes *const parts[] = {&own.value, &own.next, &own.rows.rest};
     const size_t count = sizeof parts / sizeof parts[0];
-    struct held_reply *copy;
+    struct deferred_reply *copy;
 
     if (!core->holding || p->on_reply == core->options.on_blocking_reply) {
         return false;
     }
-    copy = vxc_malloc(sizeof *copy + copy_size(parts, count, reply->message));
+    copy = vxc_malloc(sizeof *copy + total_size_of_parts(parts, count, reply->message));
     if (copy != NULL) {
         own.message = copy_parts(copy->bytes, parts, count, reply->message);
         copy->reply = own;
     }
-    p->held =
-        (struct held){.request = p,
-                      .reply = copy,
-                      .token = p->kind == VXC_KIND_LOCK_ACQUIRE && reply->found ? reply->token : 0};
+    p->held = (struct deferred_callback){
+        .request = p,
+        .reply = copy,
+        .token = p->kind == VXC_KIND_LOCK_ACQUIRE && reply->found ? reply->token : 0};
     TAILQ_INSERT_TAIL(&core->held, &p->held, link);
     core->held_replies++;
     return true;
@@ -83,13 +84,13 @@ static bool is_connection_notice(int type)
 
 /* Frees space by dropping watch events, which a resync replaces, and all but the last connection
  * notice. Replies and other notices are kept. */
-static void shed_notices(struct vxc_core *core)
+static void drop_replaceable_notices(struct vxc_core *core)
 {
     bool keeps_connection_notice = true;
-    struct held *held, *before;
+    struct deferred_callback *held, *before;
 
     for (held = TAILQ_LAST(&core->held, held_list); held != NULL; held = before) {
-        const struct held_notice *n = (const struct held_notice *)(const void *)held;
+        const struct deferred_notice *n = (const struct deferred_notice *)(const void *)held;
 
         before = TAILQ_PREV(held, held_list, link);
         if (held->request != NULL) {
@@ -106,20 +107,20 @@ static void shed_notices(struct vxc_core *core)
     core->needs_resync = true;
 }
 
-bool vxc_core_hold_notice(struct vxc_core *core, const struct vxc_notice *notice)
+bool vxc_core_defer_notice_callback(struct vxc_core *core, const struct vxc_notice *notice)
 {
     struct vxc_notice own = *notice;
     struct vxc_bytes *const parts[] = {&own.name, &own.key, &own.value, &own.view.rest};
     const size_t count = sizeof parts / sizeof parts[0];
-    struct held_notice *copy;
+    struct deferred_notice *copy;
     size_t size;
 
     if (!core->holding) {
         return false;
     }
-    size = sizeof *copy + copy_size(parts, count, notice->text);
+    size = sizeof *copy + total_size_of_parts(parts, count, notice->text);
     if (core->held_bytes + size > VXC_CLIENT_HELD_BYTES_MAX) {
-        shed_notices(core);
+        drop_replaceable_notices(core);
     }
     copy = vxc_malloc(size);
     if (copy == NULL) {
@@ -128,7 +129,7 @@ bool vxc_core_hold_notice(struct vxc_core *core, const struct vxc_notice *notice
     }
     own.text = copy_parts(copy->bytes, parts, count, notice->text);
     copy->notice = own;
-    copy->held = (struct held){.size = size};
+    copy->held = (struct deferred_callback){.size = size};
     TAILQ_INSERT_TAIL(&core->held, &copy->held, link);
     core->held_bytes += size;
     return true;
@@ -136,17 +137,17 @@ bool vxc_core_hold_notice(struct vxc_core *core, const struct vxc_notice *notice
 
 /* ---- running ---- */
 
-void vxc_core_hold_callbacks(struct vxc_core *core, bool hold)
+void vxc_core_defer_callbacks(struct vxc_core *core, bool hold)
 {
     core->holding = hold;
 }
 
-bool vxc_core_has_held_callbacks(const struct vxc_core *core)
+bool vxc_core_has_deferred_callbacks(const struct vxc_core *core)
 {
     return core->needs_resync || !TAILQ_EMPTY(&core->held);
 }
 
-static void run_held_reply(struct vxc_core *core, struct pending *p)
+static void run_deferred_reply_callback(struct vxc_core *core, struct pending_request *p)
 {
     const struct vxc_reply no_memory = p->held.token != 0
                                            ? (struct vxc_reply){.message = "",
@@ -154,7 +155,7 @@ static void run_held_reply(struct vxc_core *core, struct pending *p)
                                                                 .token = p->held.token,
                                                                 .sequence = p->sequence}
                                            : vxc_reply_without_memory(p->kind);
-    struct held_reply *copy = p->held.reply;
+    struct deferred_reply *copy = p->held.reply;
 
     core->held_replies--;
     core->callback_count++;
@@ -165,9 +166,9 @@ static void run_held_reply(struct vxc_core *core, struct pending *p)
     vxc_free(p);
 }
 
-void vxc_core_run_held_callbacks(struct vxc_core *core)
+void vxc_core_run_deferred_callbacks(struct vxc_core *core)
 {
-    struct held *held;
+    struct deferred_callback *held;
 
     if (core->needs_resync) {
         core->needs_resync = false;
@@ -176,10 +177,10 @@ void vxc_core_run_held_callbacks(struct vxc_core *core)
     while ((held = TAILQ_FIRST(&core->held)) != NULL) {
         TAILQ_REMOVE(&core->held, held, link);
         if (held->request != NULL) {
-            run_held_reply(core, held->request);
+            run_deferred_reply_callback(core, held->request);
         } else {
             core->held_bytes -= held->size;
-            vxc_core_deliver_notice(core, &((struct held_notice *)(void *)held)->notice);
+            vxc_core_deliver_notice(core, &((struct deferred_notice *)(void *)held)->notice);
             vxc_free(held);
         }
     }

@@ -70,7 +70,7 @@ static void note_features(struct vxc_core *core, const struct vxc_msg_hello_repl
     core->levels = h->levels;
 }
 
-unsigned vxc_core_levels(const struct vxc_core *core)
+unsigned vxc_core_permission_levels(const struct vxc_core *core)
 {
     return core->levels;
 }
@@ -83,7 +83,8 @@ static int accept_node(struct vxc_core *core, const struct vxc_msg_hello_reply *
     struct vxc_router *router = core->options.router;
 
     if (router != NULL) {
-        const int rv = vxc_router_accept(router, server.cluster_id, vxc_epoch_of(h->epoch), err);
+        const int rv = vxc_router_accept_cluster_and_epoch(router, server.cluster_id,
+                                                           vxc_epoch_or_default(h->epoch), err);
         if (rv != 0) {
             return rv;
         }
@@ -98,7 +99,7 @@ static int accept_node(struct vxc_core *core, const struct vxc_msg_hello_reply *
     return 0;
 }
 
-static bool must_search_further(struct vxc_core *core)
+static bool must_keep_searching_for_primary(struct vxc_core *core)
 {
     const bool must = !core->server.primary && vxc_core_needs_primary(core);
 
@@ -114,7 +115,7 @@ int vxc_core_redirect(struct vxc_core *core, struct vxc_error *err)
 
 /* A follower that knows no primary may be partitioned, and the client may have no other address.
  * If it names a primary, the client saves the round trip and gets the list there. */
-static bool needs_members(const struct vxc_core *core)
+static bool must_request_members_from_follower(const struct vxc_core *core)
 {
     const struct vxc_router *router = core->options.router;
 
@@ -123,7 +124,7 @@ static bool needs_members(const struct vxc_core *core)
            core->primary_address[0] == '\0' && !VXC_PLANTED(search_ignores_members);
 }
 
-bool vxc_core_may_pool(const struct vxc_core *core)
+bool vxc_core_may_pool_connection(const struct vxc_core *core)
 {
     return core->state == VXC_CORE_HELLO && core->hello_redirected &&
            core->session_request_id == 0 && core->in.size == 0;
@@ -145,7 +146,7 @@ void vxc_core_set_sent_bytes(struct vxc_core *core, uint64_t sent_bytes)
  * at once. */
 static int on_cluster_check_reply(struct vxc_core *core, uint64_t now_ms, struct vxc_error *err)
 {
-    const bool is_follower = must_search_further(core);
+    const bool is_follower = must_keep_searching_for_primary(core);
 
     if (is_follower && (core->provisional || (core->primary_address[0] != '\0' &&
                                               !core->options.router->primary.is_unreachable &&
@@ -177,7 +178,7 @@ int vxc_core_on_hello_reply(struct vxc_core *core, const struct vxc_message *m, 
 
     core->hello_rejected = m->kind != VXC_KIND_HELLO_REPLY;
     if (core->hello_rejected) {
-        vxc_payload_reply_of(m, &reply, err);
+        vxc_payload_reply_from_message(m, &reply, err);
         return reply.code != 0 ? vxc_error_prefix(err, "the server rejected the connection")
                                : vxc_error_set(err, VXC_EPROTO,
                                                "the server responded to the hello message with "
@@ -197,12 +198,12 @@ int vxc_core_on_hello_reply(struct vxc_core *core, const struct vxc_message *m, 
         return 0;
     }
     if (h->refusal.size > 0) {
-        return vxc_core_on_refusal(core, h->refusal, now_ms, err);
+        return vxc_core_on_credential_refused(core, h->refusal, now_ms, err);
     }
     core->refused_ms = 0;
     core->authenticated = h->user.size > 0;
-    if (must_search_further(core)) {
-        if (!needs_members(core)) {
+    if (must_keep_searching_for_primary(core)) {
+        if (!must_request_members_from_follower(core)) {
             return vxc_core_redirect(core, err);
         }
         vxc_core_request_members(core, now_ms); /* the response ends this attempt */
@@ -235,15 +236,15 @@ int vxc_core_on_hello_event(struct vxc_core *core, const struct vxc_message *m, 
 
 uint64_t vxc_core_epoch(const struct vxc_core *core)
 {
-    return vxc_epoch_of(core->reported_epoch);
+    return vxc_epoch_or_default(core->reported_epoch);
 }
 
-bool vxc_core_is_superseded(const struct vxc_core *core, uint64_t epoch)
+bool vxc_core_is_epoch_superseded(const struct vxc_core *core, uint64_t epoch)
 {
     return core->options.router != NULL && epoch < vxc_router_epoch(core->options.router);
 }
 
-bool vxc_core_take_report(struct vxc_core *core)
+bool vxc_core_take_probe_reply_flag(struct vxc_core *core)
 {
     const bool has_report = core->has_report;
 

@@ -30,9 +30,9 @@ void vxc_core_note_primary(struct vxc_core *core, struct vxc_slice text)
 
 /* ---- replies ---- */
 
-static struct pending *find_request(struct vxc_core *core, uint32_t request_id)
+static struct pending_request *find_request(struct vxc_core *core, uint32_t request_id)
 {
-    struct pending *p;
+    struct pending_request *p;
     TAILQ_FOREACH(p, &core->pending, link) /* replies arrive in order, so the scan is short */
     {
         if (p->state != PENDING_WAITING && p->request_id == request_id) {
@@ -43,17 +43,17 @@ static struct pending *find_request(struct vxc_core *core, uint32_t request_id)
 }
 
 /* Retries a refused request, which had no effect, at the primary. */
-static void retry_at_primary(struct vxc_core *core, struct pending *p, struct vxc_slice named,
-                             uint64_t now_ms)
+static void retry_at_primary(struct vxc_core *core, struct pending_request *p,
+                             struct vxc_slice named, uint64_t now_ms)
 {
-    vxc_send_retry(core, p, now_ms);
+    vxc_send_queue_retry(core, p, now_ms);
     core->stale_read_was_rejected = core->stale_read_was_rejected || p->stale;
     p->too_stale = p->stale && core->max_staleness_ms != 0;
     vxc_core_note_primary(core, named);
-    vxc_core_start_leaving(core, now_ms);
+    vxc_core_start_leaving_node(core, now_ms);
 }
 
-static struct vxc_slice named_primary(const struct vxc_message *m)
+static struct vxc_slice primary_address_text_of(const struct vxc_message *m)
 {
     return m->kind == VXC_KIND_LEADER_REDIRECT ? m->leader_redirect.leader_address.bytes
                                                : m->error_reply.message;
@@ -61,7 +61,7 @@ static struct vxc_slice named_primary(const struct vxc_message *m)
 
 /* Whether the server lost track of the write when it was deposed. The new primary knows whether its
  * sequence number was applied. */
-static bool can_retry_unknown_outcome(const struct vxc_core *core, const struct pending *p,
+static bool can_retry_unknown_outcome(const struct vxc_core *core, const struct pending_request *p,
                                       const struct vxc_reply *reply)
 {
     return reply->code == VXC_EUNKNOWN && vxc_core_is_idempotent(p) && core->session.id != 0;
@@ -70,7 +70,8 @@ static bool can_retry_unknown_outcome(const struct vxc_core *core, const struct 
 /* VXC_EBUSY usually means "retry", but is a final result of a membership change, and of destroying
  * a lock that is in use. For the latter it counts as final once the oldest request gets it on a
  * retry. */
-static bool is_retryable_busy(const struct vxc_core *core, const struct pending *p, int code)
+static bool is_retryable_busy(const struct vxc_core *core, const struct pending_request *p,
+                              int code)
 {
     return code == VXC_EBUSY && !vxc_operation_is_membership_change(p->kind) &&
            !(p->kind == VXC_KIND_LOCK_DESTROY && p->sequence != 0 && p->backoffs > 0 &&
@@ -79,12 +80,12 @@ static bool is_retryable_busy(const struct vxc_core *core, const struct pending 
 
 /* Whether this stale read has overtaken a write. A deposed primary does not answer the writes whose
  * outcome it cannot know, but it still answers the stale reads behind them. */
-static bool has_overtaken_write(const struct vxc_core *core, const struct pending *read)
+static bool has_overtaken_write(const struct vxc_core *core, const struct pending_request *read)
 {
     if (!read->stale || VXC_PLANTED(stale_read_passes_write)) {
         return false;
     }
-    for (const struct pending *p = TAILQ_FIRST(&core->pending); p != read;
+    for (const struct pending_request *p = TAILQ_FIRST(&core->pending); p != read;
          p = TAILQ_NEXT(p, link)) {
         if (p->sequence != 0 && p->state == PENDING_SENT && !p->was_queued) {
             return true;
@@ -96,7 +97,7 @@ static bool has_overtaken_write(const struct vxc_core *core, const struct pendin
 /* Whether the server has rejected an internal cancel of an acquire. No caller would repeat it, so
  * the core does, without a sequence number: one would block all later requests, and a cancel is
  * idempotent anyway. */
-static bool is_rejected_cancel(const struct pending *p, int code)
+static bool is_rejected_cancel(const struct pending_request *p, int code)
 {
     return p->internal &&
            (vxc_is_resource_error(code) || (code == VXC_ECONFLICT && p->sequence != 0));
@@ -104,7 +105,7 @@ static bool is_rejected_cancel(const struct pending *p, int code)
 
 /* True for the results that all attempts of a write share, because the state machine or the
  * validation of the request produces them. Any other error may concern only the last attempt. */
-static bool is_result_of_all_attempts(int code)
+static bool is_definitive_result_code(int code)
 {
     switch (code) {
     case 0:
@@ -127,21 +128,22 @@ static bool is_result_of_all_attempts(int code)
 /* Completes a request, but retries an acquire that is granted while the lease may have expired,
  * because another session may hold the lock by now. The response to the retry renews the lease or
  * reports the expiry. */
-static void complete_request(struct vxc_core *core, struct pending *p,
+static void complete_request(struct vxc_core *core, struct pending_request *p,
                              const struct vxc_reply *reply, uint64_t now_ms)
 {
-    if (p->lock != NULL && reply->code == 0 && reply->found && vxc_core_is_in_doubt(core, now_ms)) {
+    if (p->lock != NULL && reply->code == 0 && reply->found &&
+        vxc_core_is_lease_in_doubt(core, now_ms)) {
         p->ever_sent = true;
-        vxc_send_retry(core, p, now_ms);
+        vxc_send_queue_retry(core, p, now_ms);
         return;
     }
     vxc_core_set_request_state(core, p, PENDING_WAITING); /* no attempt is in flight */
-    vxc_core_finish(core, p, reply);
+    vxc_core_finish_request(core, p, reply);
 }
 
 /* Whether the acquire now waits in the lock's queue, so that its outcome will be an event. */
-static bool is_queued(const struct pending *p, const struct vxc_frame *frame,
-                      const struct vxc_message *m)
+static bool is_acquire_queued_at_server(const struct pending_request *p,
+                                        const struct vxc_frame *frame, const struct vxc_message *m)
 {
     return p->kind == VXC_KIND_LOCK_ACQUIRE && m->kind == VXC_KIND_LOCK_REPLY &&
            !m->lock_reply.acquired &&
@@ -150,7 +152,8 @@ static bool is_queued(const struct pending *p, const struct vxc_frame *frame,
 
 /* A reply proves that all earlier events have arrived. A write shares its index with the other
  * commands of its entry, whose events may follow the reply. A read is answered between entries. */
-static void advance_seen_index(struct core_session *s, const struct pending *p, uint64_t index)
+static void advance_seen_index(struct core_session *s, const struct pending_request *p,
+                               uint64_t index)
 {
     uint64_t seen_index = p->sequence != 0 && index > 0 ? index - 1 : index;
 
@@ -162,7 +165,7 @@ static void advance_seen_index(struct core_session *s, const struct pending *p, 
 static void on_reply(struct vxc_core *core, const struct vxc_frame *frame,
                      const struct vxc_message *m, uint64_t now_ms)
 {
-    struct pending *p = find_request(core, frame->request_id);
+    struct pending_request *p = find_request(core, frame->request_id);
     struct vxc_error text = {0};
     struct vxc_reply reply;
 
@@ -170,30 +173,32 @@ static void on_reply(struct vxc_core *core, const struct vxc_frame *frame,
         vxc_window_on_late_response(&core->window);
         return; /* the request has timed out */
     }
-    vxc_payload_reply_of(m, &reply, &text);
+    vxc_payload_reply_from_message(m, &reply, &text);
     if (reply.code == VXC_ESEQUENCE && p->was_queued) {
         /* The server has forgotten this acquire, so it neither waits nor holds the lock. */
         reply.code = p->can_time_out ? VXC_ETIMEOUT : VXC_ECANCELED;
         reply.message = "the lock request was canceled";
     }
     if (!core->has_shared_locks) { /* below state format 6 */
-        vxc_payload_explain_old_server(p->kind, vxc_slice(p->payload, p->payload_size), &reply);
+        vxc_payload_translate_old_lock_error(p->kind, vxc_slice(p->payload, p->payload_size),
+                                             &reply);
     }
     if (reply.code == VXC_ETIMEOUT && p->kind == VXC_KIND_LOCK_ACQUIRE) {
         /* A retry after the wait expired gets the same result as the timeout event. */
         reply = (struct vxc_reply){.message = "timed out waiting for the lock"};
     }
-    vxc_core_note_response(core, p->end_offset,
-                           reply.code == 0 && !p->any_node &&
-                               !vxc_message_has_trait(p->kind, VXC_TRAIT_LOCAL) && !core->leaving,
-                           now_ms);
+    vxc_core_update_lease_on_response(core, p->end_offset,
+                                      reply.code == 0 && !p->any_node &&
+                                          !vxc_message_has_trait(p->kind, VXC_TRAIT_LOCAL) &&
+                                          !core->leaving,
+                                      now_ms);
     if (reply.code == 0) {
         vxc_window_on_response(&core->window, p, frame->size, now_ms);
         if (core->silent_count > 0) {
-            vxc_core_note_latency(core, p, now_ms);
+            vxc_core_reset_silence_backoff_if_fast(core, p, now_ms);
         }
         if (core->send.is_stopped) {
-            vxc_send_fail_overtaken(core, p);
+            vxc_send_queue_fail_overtaken_writes(core, p);
         }
         advance_seen_index(&core->session, p, reply.index);
         /* this node serves stale reads */
@@ -203,21 +208,21 @@ static void on_reply(struct vxc_core *core, const struct vxc_frame *frame,
         if (!core->send.is_stopped) { /* the first refusal has the cause */
             (void)snprintf(core->busy_text, sizeof core->busy_text, "%s", reply.message);
         }
-        vxc_send_retry(core, p, now_ms);
+        vxc_send_queue_retry(core, p, now_ms);
     } else if (p->read && reply.code != VXC_ENOTPRIMARY &&
                (core->send.discards_reads || has_overtaken_write(core, p))) {
-        vxc_send_retry(core, p, now_ms);
+        vxc_send_queue_retry(core, p, now_ms);
     } else if (is_rejected_cancel(p, reply.code)) {
         p->sequence = 0;
-        vxc_send_retry(core, p, now_ms);
+        vxc_send_queue_retry(core, p, now_ms);
     } else if (can_retry_unknown_outcome(core, p, &reply)) {
         p->ever_sent = true;
-        vxc_send_retry(core, p, now_ms);
+        vxc_send_queue_retry(core, p, now_ms);
     } else if (reply.code == VXC_EDENIED && !p->any_node && vxc_core_can_retry_at_primary(core)) {
-        vxc_send_retry(core, p, now_ms);
-        vxc_core_start_leaving(core, now_ms);
+        vxc_send_queue_retry(core, p, now_ms);
+        vxc_core_start_leaving_node(core, now_ms);
     } else if (reply.code == VXC_ENOTPRIMARY && p->kind != VXC_KIND_SITE_FAILOVER) {
-        retry_at_primary(core, p, named_primary(m), now_ms);
+        retry_at_primary(core, p, primary_address_text_of(m), now_ms);
     } else if (reply.code == VXC_ESESSION && p->kind == VXC_KIND_SESSION_CLOSE) {
         complete_request(core, p, &(struct vxc_reply){.message = ""}, now_ms);
     } else if (reply.code == VXC_ESESSION && p->sequence != 0 && core->session.id != 0) {
@@ -225,11 +230,11 @@ static void on_reply(struct vxc_core *core, const struct vxc_frame *frame,
             vxc_core_fail_attempt(core, p, reply.code, reply.message);
         }
         vxc_core_lose_session(core, reply.message);
-    } else if (is_queued(p, frame, m)) {
+    } else if (is_acquire_queued_at_server(p, frame, m)) {
         vxc_core_set_request_state(core, p, PENDING_QUEUED);
         vxc_core_notify(core, VXC_NOTICE_LOCK_QUEUED, p->sequence, reply.number, "");
     } else if (reply.code == VXC_EDENIED ||
-               (p->ever_sent && !is_result_of_all_attempts(reply.code))) {
+               (p->ever_sent && !is_definitive_result_code(reply.code))) {
         vxc_core_fail_attempt(core, p, reply.code, reply.message);
     } else {
         complete_request(core, p, &reply, now_ms);
@@ -242,7 +247,7 @@ static void on_lock_outcome(struct vxc_core *core, const struct vxc_msg_event_lo
                             uint64_t now_ms)
 {
     struct vxc_reply reply = {.message = "", .index = e->index};
-    struct pending *p = vxc_core_find_acquire(core, e->acquire_sequence);
+    struct pending_request *p = vxc_core_find_acquire(core, e->acquire_sequence);
 
     if (p == NULL) {
         return; /* a duplicate, or the request has timed out */
@@ -401,7 +406,7 @@ int vxc_core_handle_frame(struct vxc_core *core, const struct vxc_frame *frame, 
         return vxc_core_on_session_reply(core, &m, now_ms, err);
     }
     if (frame->request_id == core->members_request_id && core->members_request_id != 0) {
-        vxc_core_note_response(core, core->members_end, false, now_ms);
+        vxc_core_update_lease_on_response(core, core->members_end, false, now_ms);
         core->members_request_id = 0;
         on_members(core, &m);
         return core->state == VXC_CORE_HELLO ? vxc_core_redirect(core, err) : 0;
@@ -414,5 +419,7 @@ int vxc_core_handle_frame(struct vxc_core *core, const struct vxc_frame *frame, 
     on_reply(core, frame, &m, now_ms);
     /* Leave after the first refusal, but only once the writes that cannot be retried are
      * answered. */
-    return core->leaving && vxc_core_may_leave(core) ? vxc_core_error_not_primary(core, err) : 0;
+    return core->leaving && vxc_core_may_disconnect_safely(core)
+               ? vxc_core_error_not_primary(core, err)
+               : 0;
 }

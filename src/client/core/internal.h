@@ -15,7 +15,7 @@
 #define SECRET_SIZE_MAX  64u
 #define ADDRESS_SIZE_MAX 300u
 #define FEATURE_MEMBERS  4u  /* in hello: send changes of the member list as events */
-#define FEATURE_PARKING  8u  /* in hello: see vxc_core_must_park() */
+#define FEATURE_PARKING  8u  /* in hello: see vxc_core_close_may_start_grace() */
 #define FEATURE_PROBE    16u /* in hello: this hello only checks the cluster id */
 #define FEATURE_RENEWALS 64u /* in hello: send unrequested renewals and fragments */
 /* hash buckets for queued acquires: 8 KiB, and 128 acquires each at a session's limit */
@@ -28,20 +28,20 @@ enum pending_state {
 };
 
 /* A callback that is deferred until the application drives again (held.c). */
-struct held {
-    TAILQ_ENTRY(held) link;
-    struct pending *request;  /* the completed request; NULL for a notice */
-    struct held_reply *reply; /* a copy of its reply; NULL = out of memory */
+struct deferred_callback {
+    TAILQ_ENTRY(deferred_callback) link;
+    struct pending_request *request; /* the completed request; NULL for a notice */
+    struct deferred_reply *reply;    /* a copy of its reply; NULL = out of memory */
     uint64_t token; /* fencing token of a grant, delivered even without `reply`; 0 = none */
     size_t size;    /* bytes of a notice, including the data that it points to */
 };
 
-TAILQ_HEAD(held_list, held);
+TAILQ_HEAD(held_list, deferred_callback);
 
-struct pending {
-    TAILQ_ENTRY(pending) link;
-    LIST_ENTRY(pending) bucket_link; /* valid if was_queued */
-    uint64_t order;                  /* submission order */
+struct pending_request {
+    TAILQ_ENTRY(pending_request) link;
+    LIST_ENTRY(pending_request) bucket_link; /* valid if was_queued */
+    uint64_t order;                          /* submission order */
     uint16_t kind;
     enum pending_state state;
     bool read;
@@ -70,46 +70,47 @@ struct pending {
     void *data;
     vxc_reply_cb on_reply;
     struct held_lock *lock; /* for an acquire; owned until it is granted */
-    struct pending *cancel; /* an acquire's preallocated cancel; owned until it is submitted */
-    struct held held;       /* used while its callback is held */
-    struct loan *loan;      /* its unsent borrowed bytes; owned by the output */
-    struct vxc_slice lent;  /* a value borrowed from the caller */
-    size_t lent_at;         /* offset in the payload at which `lent` belongs */
-    size_t payload_size;    /* excluding `lent` */
+    struct pending_request
+        *cancel; /* an acquire's preallocated cancel; owned until it is submitted */
+    struct deferred_callback held; /* used while its callback is held */
+    struct borrowed_output *loan;  /* its unsent borrowed bytes; owned by the output */
+    struct vxc_slice lent;         /* a value borrowed from the caller */
+    size_t lent_at;                /* offset in the payload at which `lent` belongs */
+    size_t payload_size;           /* excluding `lent` */
     uint8_t payload[];
 };
 
-TAILQ_HEAD(pending_list, pending);
+TAILQ_HEAD(pending_list, pending_request);
 
 /* Whether an attempt is in flight, or the outcome of an earlier one is unknown. */
-static inline bool vxc_core_may_have_executed(const struct pending *p)
+static inline bool vxc_core_may_have_executed(const struct pending_request *p)
 {
     return p->state != PENDING_WAITING || p->ever_sent;
 }
 
 /* Whether this write can be retried without taking effect twice. */
-static inline bool vxc_core_is_idempotent(const struct pending *p)
+static inline bool vxc_core_is_idempotent(const struct pending_request *p)
 {
     return p->sequence != 0 || p->internal || p->kind == VXC_KIND_SESSION_CLOSE;
 }
 
 /* Whether the request must not be sent in any other session than the current one. */
-static inline bool vxc_core_is_session_bound(const struct pending *p)
+static inline bool vxc_core_is_session_bound(const struct pending_request *p)
 {
     return p->sequence != 0 || p->internal;
 }
 
 /* Borrowed bytes in the output, which are sent directly from the caller's memory. */
-struct loan {
-    TAILQ_ENTRY(loan) link;
-    struct pending *owner; /* NULL: the request has completed, and the bytes were copied */
+struct borrowed_output {
+    TAILQ_ENTRY(borrowed_output) link;
+    struct pending_request *owner; /* NULL: the request has completed, and the bytes were copied */
     /* where they belong in the stream, counting only bytes that are not borrowed */
     uint64_t insert_offset;
     struct vxc_slice rest; /* not sent yet */
     uint8_t *copy;         /* owned; NULL while the bytes are borrowed */
 };
 
-TAILQ_HEAD(loan_list, loan);
+TAILQ_HEAD(loan_list, borrowed_output);
 
 /* A lock that the session holds, or that a pending acquire may obtain. */
 struct held_lock {
@@ -155,57 +156,58 @@ struct core_session {
 };
 
 /* All bytes from this stream offset on were sent at sent_ms or later. */
-struct send_mark {
+struct send_time_sample {
     uint64_t offset, sent_ms;
 };
 
 /* One byte was sent at sent_ms (client clock) or later, and had arrived by received_ms (server
  * clock). */
-struct clock_pair {
+struct client_server_time_pair {
     uint64_t sent_ms, received_ms;
 };
 
 struct core_renewals {
-    struct send_mark marks[VXC_CLIENT_SEND_MARKS]; /* a ring */
-    uint64_t mark_count;
-    struct clock_pair best;
+    struct send_time_sample send_times[VXC_CLIENT_SEND_TIME_SAMPLES]; /* a ring */
+    uint64_t send_time_count;
+    struct client_server_time_pair best;
 };
 
 /* The size of a set of requests. */
-struct load {
+struct request_totals {
     uint64_t bytes; /* total frame size */
     size_t data_reads;
     size_t writes;
 };
 
-struct core_window {
-    struct load pending, sent;        /* all requests except queued acquires; those in flight */
-    uint64_t read_bytes, write_bytes; /* the expected size of a response */
-    size_t extra_reads;               /* reads allowed in flight beyond the minimum */
-    size_t writes_since_floor;        /* writes sent since the floor was last allowed to advance */
-    uint64_t bytes_max;               /* limit for requests in flight and their responses */
+struct core_send_window {
+    struct request_totals pending, sent; /* all requests except queued acquires; those in flight */
+    uint64_t read_bytes, write_bytes;    /* the expected size of a response */
+    size_t extra_reads;                  /* reads allowed in flight beyond the minimum */
+    size_t writes_since_floor; /* writes sent since the floor was last allowed to advance */
+    uint64_t bytes_max;        /* limit for requests in flight and their responses */
     /* latest response time, and the response time without queuing */
     uint64_t latency_ms, round_trip_ms;
     uint64_t raised_ms; /* when the round trip time rose sharply; 0 = measured again since */
     /* since when requests have been sent close to their deadlines; 0 = they are not */
     uint64_t late_since_ms;
-    struct load submitted, answered; /* requests submitted and answered since late_since_ms */
+    struct request_totals submitted,
+        answered; /* requests submitted and answered since late_since_ms */
     /* Requests that have timed out in flight. They occupy the window until they are answered. */
     uint64_t overdue_count, overdue_bytes;
 };
 
-struct core_send {
-    struct pending *next; /* where sending continues; NULL = at the end of the list */
-    uint64_t retry_ms;    /* when sending restarts at the front; 0 = no retry is pending */
-    bool is_stopped;      /* paused until retry_ms, and until all requests in flight are answered */
-    bool discards_reads;  /* a write was refused, so the later reads in flight must be resent */
+struct core_send_queue {
+    struct pending_request *next; /* where sending continues; NULL = at the end of the list */
+    uint64_t retry_ms;            /* when sending restarts at the front; 0 = no retry is pending */
+    bool is_stopped;     /* paused until retry_ms, and until all requests in flight are answered */
+    bool discards_reads; /* a write was refused, so the later reads in flight must be resent */
 };
 
-struct core_waiters {
-    struct pending_list list;                     /* the requests in PENDING_QUEUED, in order */
-    uint64_t due_ms;                              /* lower bound on their deadlines */
-    size_t count;                                 /* requests with was_queued, in any state */
-    LIST_HEAD(, pending) buckets[WAITER_BUCKETS]; /* the same requests, by sequence */
+struct core_lock_waiters {
+    struct pending_list list; /* the requests in PENDING_QUEUED, in order */
+    uint64_t due_ms;          /* lower bound on their deadlines */
+    size_t count;             /* requests with was_queued, in any state */
+    LIST_HEAD(, pending_request) buckets[WAITER_BUCKETS]; /* the same requests, by sequence */
 };
 
 struct vxc_core {
@@ -218,7 +220,7 @@ struct vxc_core {
     uint64_t return_ms;           /* earliest time for a stale read to leave a fallback node */
     uint64_t refused_ms;  /* since when followers have refused the credential; 0 = they have not */
     bool authenticated;   /* the hello reply named the user */
-    bool denied;          /* see vxc_core_take_denied() */
+    bool denied;          /* see vxc_core_take_access_denied_flag() */
     uint16_t denied_kind; /* see vxc_core_denied_kind() */
     bool changing_credentials; /* the client is reconnecting with a new credential */
 
@@ -238,13 +240,13 @@ struct vxc_core {
     char busy_text[VXC_ERROR_TEXT_MAX];         /* the reason in the latest "busy" response */
     char disconnect_reason[VXC_ERROR_TEXT_MAX]; /* why the last connection or attempt failed */
 
-    struct core_waiters waiters;
+    struct core_lock_waiters waiters;
     struct pending_list pending; /* all requests except the waiters, in order */
     uint64_t next_order;
     size_t pending_count; /* including the waiters */
     size_t sent_count;    /* requests in PENDING_SENT */
-    struct core_send send;
-    struct core_window window;
+    struct core_send_queue send;
+    struct core_send_window window;
     struct vxc_buffer in;
     struct vxc_buffer out;  /* own (not borrowed) bytes to send */
     size_t out_sent;        /* bytes of `out` already sent */
@@ -257,9 +259,9 @@ struct vxc_core {
     uint64_t sent_ms;       /* time of the last output */
     uint64_t received_ms;
     uint64_t lease_start_ms; /* send time of the request that last renewed the lease */
-    uint64_t mark_ms;        /* when the output up to timed_write_end was written */
+    uint64_t timed_write_ms; /* when the output up to timed_write_end was written */
     /* a response to a request that ends here or later can renew the lease; 0 = none */
-    uint64_t mark_end;
+    uint64_t timed_write_end;
     uint64_t in_flight_since_ms; /* since when requests have been in flight continuously */
     bool awaits_pong;
     uint64_t ping_end; /* stream offset of the end of the ping */
@@ -283,8 +285,8 @@ struct vxc_core {
     bool has_other_servers;
     uint64_t hello_timeout_ms; /* 0 = use the general silence timeout */
     bool searching;            /* the last server was not the primary */
-    bool leaving;              /* send nothing more, and disconnect once vxc_core_may_leave() */
-    uint64_t leave_ms;         /* deadline for leaving */
+    bool leaving;      /* send nothing more, and disconnect once vxc_core_may_disconnect_safely() */
+    uint64_t leave_ms; /* deadline for leaving */
     /* the last node that timed out; silent_count counts its consecutive timeouts */
     uint64_t silent_node;
     unsigned silent_count;
@@ -307,24 +309,28 @@ static inline bool vxc_core_may_write(const struct vxc_core *core)
 /* core.c */
 uint32_t vxc_core_random(struct vxc_core *core);
 uint32_t vxc_core_next_request_id(struct vxc_core *core);
-void vxc_core_finish(struct vxc_core *core, struct pending *p, const struct vxc_reply *reply);
-void vxc_core_fail(struct vxc_core *core, struct pending *p, int code, const char *text);
+void vxc_core_finish_request(struct vxc_core *core, struct pending_request *p,
+                             const struct vxc_reply *reply);
+void vxc_core_fail_request(struct vxc_core *core, struct pending_request *p, int code,
+                           const char *text);
 /* Fails a request because its latest attempt was rejected or could not be made. The result is
  * VXC_EUNKNOWN if an earlier attempt may have been applied. */
-void vxc_core_fail_attempt(struct vxc_core *core, struct pending *p, int code, const char *reason);
+void vxc_core_fail_attempt(struct vxc_core *core, struct pending_request *p, int code,
+                           const char *reason);
 /* Creates an internal sequenced request, without a deadline. NULL: out of memory. */
-struct pending *vxc_core_new_internal(const struct vxc_request *request);
+struct pending_request *vxc_core_new_internal_request(const struct vxc_request *request);
 /* Queues an internal request, regardless of VXC_CLIENT_PENDING_MAX. It is sent before any later
  * request. */
-void vxc_core_add_internal(struct vxc_core *core, struct pending *p);
+void vxc_core_queue_internal_request(struct vxc_core *core, struct pending_request *p);
 void vxc_core_become_ready(struct vxc_core *core, uint64_t now_ms);
 /* All state changes of a request go through this function. */
-void vxc_core_set_request_state(struct vxc_core *core, struct pending *p, enum pending_state state);
+void vxc_core_set_request_state(struct vxc_core *core, struct pending_request *p,
+                                enum pending_state state);
 int vxc_core_error_not_primary(const struct vxc_core *core, struct vxc_error *err);
 /* Stops sending to this server, and drops the connection once no needed response is outstanding. */
-void vxc_core_start_leaving(struct vxc_core *core, uint64_t now_ms);
+void vxc_core_start_leaving_node(struct vxc_core *core, uint64_t now_ms);
 /* Makes sure that request deadlines are checked by due_ms. */
-void vxc_core_note_due(struct vxc_core *core, uint64_t due_ms);
+void vxc_core_schedule_deadline_check(struct vxc_core *core, uint64_t due_ms);
 void vxc_core_deliver_notice(struct vxc_core *core, const struct vxc_notice *notice);
 void vxc_core_notify(struct vxc_core *core, int type, uint64_t id, int64_t number,
                      const char *text);
@@ -342,33 +348,35 @@ int vxc_core_redirect(struct vxc_core *core, struct vxc_error *err);
 int vxc_core_on_hello_event(struct vxc_core *core, const struct vxc_message *m, uint64_t now_ms,
                             struct vxc_error *err);
 /* Whether the client has seen a higher epoch than this one. */
-bool vxc_core_is_superseded(const struct vxc_core *core, uint64_t epoch);
+bool vxc_core_is_epoch_superseded(const struct vxc_core *core, uint64_t epoch);
 
 /* denial.c */
 /* Handles a hello reply that refuses the credential. Returns VXC_EDENIED, or VXC_ENOTPRIMARY to
  * retry at the primary. */
-int vxc_core_on_refusal(struct vxc_core *core, struct vxc_slice refusal, uint64_t now_ms,
-                        struct vxc_error *err);
+int vxc_core_on_credential_refused(struct vxc_core *core, struct vxc_slice refusal, uint64_t now_ms,
+                                   struct vxc_error *err);
 /* Whether the server is a follower, which may lack a new token or grant, and names a primary to
  * retry at. */
 bool vxc_core_can_retry_at_primary(const struct vxc_core *core);
 
 /* held.c. These return true if the callback was deferred. */
-bool vxc_core_hold_reply(struct vxc_core *core, struct pending *p, const struct vxc_reply *reply);
-bool vxc_core_hold_notice(struct vxc_core *core, const struct vxc_notice *notice);
+bool vxc_core_defer_reply_callback(struct vxc_core *core, struct pending_request *p,
+                                   const struct vxc_reply *reply);
+bool vxc_core_defer_notice_callback(struct vxc_core *core, const struct vxc_notice *notice);
 
 /* output.c */
 void vxc_core_output_clear(struct vxc_core *core); /* on connect and disconnect */
 /* Appends the frame of a request. VXC_ENOMEM, VXC_ETOOBIG: nothing was appended. */
-int vxc_core_output_add(struct vxc_core *core, struct pending *p, uint64_t floor);
+int vxc_core_output_add(struct vxc_core *core, struct pending_request *p, uint64_t floor);
 /* Copies the request's unsent borrowed bytes, so that the caller can reuse its memory. */
-void vxc_core_output_release(struct vxc_core *core, struct pending *p);
+void vxc_core_output_copy_borrowed(struct vxc_core *core, struct pending_request *p);
 
 /* time.c */
 /* Fails a request that has reached its deadline, or that is shed from the send queue. */
-void vxc_core_fail_overdue(struct vxc_core *core, struct pending *p);
+void vxc_core_fail_overdue(struct vxc_core *core, struct pending_request *p);
 /* Resets the silence timeout if this request succeeded quickly. */
-void vxc_core_note_latency(struct vxc_core *core, const struct pending *p, uint64_t now_ms);
+void vxc_core_reset_silence_backoff_if_fast(struct vxc_core *core, const struct pending_request *p,
+                                            uint64_t now_ms);
 void vxc_core_on_pong(struct vxc_core *core, uint64_t now_ms);
 void vxc_core_request_members(struct vxc_core *core, uint64_t now_ms);
 
@@ -389,13 +397,13 @@ void vxc_core_on_grace_reply(struct vxc_core *core, const struct vxc_message *m)
 void vxc_core_renew_lease(struct vxc_core *core, uint64_t sent_ms, uint64_t now_ms);
 /* Renews the lease if a quorum has confirmed the response and the request's send time is known. The
  * request's frame ended at `end_offset` of the connection. */
-void vxc_core_note_response(struct vxc_core *core, uint64_t end_offset, bool by_quorum,
-                            uint64_t now_ms);
-bool vxc_core_is_in_doubt(const struct vxc_core *core, uint64_t now_ms);
+void vxc_core_update_lease_on_response(struct vxc_core *core, uint64_t end_offset, bool by_quorum,
+                                       uint64_t now_ms);
+bool vxc_core_is_lease_in_doubt(const struct vxc_core *core, uint64_t now_ms);
 /* Raises VXC_NOTICE_SESSION_DOUBTFUL, once, when the lease may have expired. */
-void vxc_core_check_doubt(struct vxc_core *core, uint64_t now_ms);
+void vxc_core_notify_if_lease_in_doubt(struct vxc_core *core, uint64_t now_ms);
 /* when the lease may have expired; UINT64_MAX = never */
-uint64_t vxc_core_doubt_ms(const struct vxc_core *core);
+uint64_t vxc_core_lease_in_doubt_at_ms(const struct vxc_core *core);
 
 /* renewal.c. An error drops the connection. */
 /* call it before sent_bytes grows */
@@ -407,63 +415,68 @@ int vxc_core_on_fragment(struct vxc_core *core, const struct vxc_frame *fragment
 
 /* send.c */
 /* Appends a new request to the list, and sends it if it need not wait. Runs no callback. */
-void vxc_send_append(struct vxc_core *core, struct pending *p, uint64_t now_ms);
-void vxc_send_unlink(struct vxc_core *core, struct pending *p);
+void vxc_send_queue_append(struct vxc_core *core, struct pending_request *p, uint64_t now_ms);
+void vxc_send_queue_unlink(struct vxc_core *core, struct pending_request *p);
 /* Sends the waiting requests in order, as far as the window allows. */
-void vxc_send_waiting(struct vxc_core *core, uint64_t now_ms);
-/* When vxc_send_waiting() is due; UINT64_MAX = never. */
-uint64_t vxc_send_due_ms(const struct vxc_core *core);
+void vxc_send_queue_flush(struct vxc_core *core, uint64_t now_ms);
+/* When vxc_send_queue_flush() is due; UINT64_MAX = never. */
+uint64_t vxc_send_queue_due_ms(const struct vxc_core *core);
 /* Pipelines the sequenced requests at the front of the list behind a resume. */
-void vxc_send_sequenced(struct vxc_core *core, uint64_t now_ms);
+void vxc_send_queue_pipeline_after_resume(struct vxc_core *core, uint64_t now_ms);
 /* Puts a request back into the queue, to be resent after the backoff. */
-void vxc_send_retry(struct vxc_core *core, struct pending *p, uint64_t now_ms);
+void vxc_send_queue_retry(struct vxc_core *core, struct pending_request *p, uint64_t now_ms);
 /* Fails the earlier, refused writes after this one has succeeded, which happens only if the server
  * lacks FEATURE_ORDER. */
-void vxc_send_fail_overtaken(struct vxc_core *core, const struct pending *write);
+void vxc_send_queue_fail_overtaken_writes(struct vxc_core *core,
+                                          const struct pending_request *write);
 /* Restarts at the front without a backoff, because no earlier attempt can be answered. */
-void vxc_send_restart(struct vxc_core *core);
+void vxc_send_queue_restart(struct vxc_core *core);
 
 /* window.c */
-void vxc_window_init(struct core_window *window);
+void vxc_window_init(struct core_send_window *window);
 /* A request joins or leaves the list of pending requests. */
-void vxc_window_add_pending(struct core_window *window, const struct pending *p);
-void vxc_window_remove_pending(struct core_window *window, const struct pending *p);
+void vxc_window_add_pending(struct core_send_window *window, const struct pending_request *p);
+void vxc_window_remove_pending(struct core_send_window *window, const struct pending_request *p);
 /* A request enters or leaves PENDING_SENT. */
-void vxc_window_add_sent(struct core_window *window, struct pending *p, uint64_t now_ms);
-void vxc_window_remove_sent(struct core_window *window, const struct pending *p);
+void vxc_window_add_sent(struct core_send_window *window, struct pending_request *p,
+                         uint64_t now_ms);
+void vxc_window_remove_sent(struct core_send_window *window, const struct pending_request *p);
 /* The bytes in flight, including the expected responses. */
-uint64_t vxc_window_bytes(const struct core_window *window);
+uint64_t vxc_window_bytes_in_flight(const struct core_send_window *window);
 /* Whether this request, the next one, must wait for a response. */
-bool vxc_window_is_full(const struct vxc_core *core, const struct pending *p);
+bool vxc_window_is_full(const struct vxc_core *core, const struct pending_request *p);
 /* Whether the next write may carry a higher floor than those in flight. */
 bool vxc_window_may_raise_floor(const struct vxc_core *core);
 /* Resizes the window after a successful response of this many bytes, or after a timeout. */
-void vxc_window_on_response(struct core_window *window, const struct pending *p, uint64_t size,
-                            uint64_t now_ms);
-void vxc_window_on_timeout(struct core_window *window, const struct pending *p, uint64_t now_ms);
+void vxc_window_on_response(struct core_send_window *window, const struct pending_request *p,
+                            uint64_t size, uint64_t now_ms);
+void vxc_window_on_timeout(struct core_send_window *window, const struct pending_request *p,
+                           uint64_t now_ms);
 /* A response has arrived for a request that is no longer pending. */
-void vxc_window_on_late_response(struct core_window *window);
+void vxc_window_on_late_response(struct core_send_window *window);
 /* Whether the request, which is about to be sent, should fail instead. */
-bool vxc_window_should_shed(struct core_window *window, const struct pending *p, uint64_t now_ms);
+bool vxc_window_should_shed(struct core_send_window *window, const struct pending_request *p,
+                            uint64_t now_ms);
 
 /* waiter.c */
 /* A request enters or leaves PENDING_QUEUED, or completes. */
-void vxc_waiters_enter(struct vxc_core *core, struct pending *p);
-void vxc_waiters_leave(struct vxc_core *core, struct pending *p);
-void vxc_waiters_forget(struct vxc_core *core, struct pending *p);
+void vxc_waiters_enter(struct vxc_core *core, struct pending_request *p);
+void vxc_waiters_leave(struct vxc_core *core, struct pending_request *p);
+void vxc_waiters_forget(struct vxc_core *core, struct pending_request *p);
 /* Moves the waiters whose deadline is at most deadline_ms_max to PENDING_WAITING. */
 void vxc_waiters_requeue(struct vxc_core *core, uint64_t deadline_ms_max);
 /* Returns NULL if the acquire has completed. */
-struct pending *vxc_core_find_acquire(const struct vxc_core *core, uint64_t sequence);
+struct pending_request *vxc_core_find_acquire(const struct vxc_core *core, uint64_t sequence);
 
 /* lock.c */
 /* Allocates what a new acquire needs to record its grant or to cancel it. VXC_ENOMEM. */
-int vxc_core_prepare_lock(struct pending *p, const struct vxc_request *request);
-void vxc_core_unprepare_lock(struct pending *p);
+int vxc_core_allocate_acquire_state(struct pending_request *p, const struct vxc_request *request);
+void vxc_core_free_acquire_state(struct pending_request *p);
 /* These maintain the list of held locks when any request is submitted, and when it completes. An
  * acquire that fails is canceled. */
-void vxc_core_note_release(struct vxc_core *core, struct pending *p);
-void vxc_core_note_lock(struct vxc_core *core, struct pending *p, const struct vxc_reply *reply);
+void vxc_core_note_release(struct vxc_core *core, struct pending_request *p);
+void vxc_core_update_locks_on_reply(struct vxc_core *core, struct pending_request *p,
+                                    const struct vxc_reply *reply);
 /* Clears the list of held locks, with (lose) or without (forget) VXC_NOTICE_LOCK_LOST. */
 void vxc_core_lose_locks(struct vxc_core *core, const char *text);
 void vxc_core_forget_locks(struct vxc_core *core);

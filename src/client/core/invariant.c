@@ -5,7 +5,7 @@
 /* ---- requests ---- */
 
 /* The requests of a forgotten session remain until the next tick, with a deadline of 0. */
-static bool has_current_sequence(const struct pending *p)
+static bool has_current_sequence(const struct pending_request *p)
 {
     return p->sequence != 0 && p->deadline_ms != 0;
 }
@@ -14,7 +14,7 @@ static bool has_current_sequence(const struct pending *p)
 static size_t check_list(const struct vxc_core *core, const struct pending_list *list,
                          size_t *was_queued)
 {
-    const struct pending *p;
+    const struct pending_request *p;
     uint64_t order_min = 0, sequence = 0;
     size_t length = 0;
 
@@ -56,15 +56,15 @@ static void check_requests(const struct vxc_core *core)
 
 /* ---- the send queue and the window ---- */
 
-static bool is_same_load(const struct load *a, const struct load *b)
+static bool is_same_request_totals(const struct request_totals *a, const struct request_totals *b)
 {
     return a->bytes == b->bytes && a->data_reads == b->data_reads && a->writes == b->writes;
 }
 
 static void check_send_queue(const struct vxc_core *core)
 {
-    struct core_window all = {0}, sent = {0};
-    const struct pending *p;
+    struct core_send_window all = {0}, sent = {0};
+    const struct pending_request *p;
     bool has_reached_next = false;
     size_t sent_count = 0;
 
@@ -84,8 +84,8 @@ static void check_send_queue(const struct vxc_core *core)
     }
     vxc_check(has_reached_next || core->send.next == NULL);
     vxc_check(sent_count == core->sent_count);
-    vxc_check(is_same_load(&all.pending, &core->window.pending));
-    vxc_check(is_same_load(&sent.pending, &core->window.sent));
+    vxc_check(is_same_request_totals(&all.pending, &core->window.pending));
+    vxc_check(is_same_request_totals(&sent.pending, &core->window.sent));
 }
 
 static void check_limits(const struct vxc_core *core)
@@ -108,7 +108,7 @@ static void check_output(const struct vxc_core *core)
     const uint64_t own_end = core->out_offset + core->out.size;
     uint64_t own_at = core->out_offset + core->out_sent;
     uint64_t unsent = own_end - own_at;
-    const struct loan *loan;
+    const struct borrowed_output *loan;
 
     TAILQ_FOREACH(loan, &core->loans, link)
     {
@@ -123,9 +123,9 @@ static void check_output(const struct vxc_core *core)
     vxc_check(core->sent_bytes + unsent == own_end + core->lent_bytes || core->out_is_broken);
 }
 
-static void check_held(const struct vxc_core *core)
+static void check_deferred_callbacks(const struct vxc_core *core)
 {
-    const struct held *held;
+    const struct deferred_callback *held;
     size_t replies = 0, bytes = 0;
 
     TAILQ_FOREACH(held, &core->held, link)
@@ -161,10 +161,10 @@ void vxc_core_invariant(const struct vxc_core *core, uint64_t step)
 
     check_state(core);
     check_limits(core);
-    if (vxc_scan_is_due(step, items)) {
+    if (vxc_invariant_scan_is_due(step, items)) {
         check_requests(core);
         check_send_queue(core);
         check_output(core);
-        check_held(core);
+        check_deferred_callbacks(core);
     }
 }

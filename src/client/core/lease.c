@@ -14,7 +14,7 @@
 
 enum { PARK_CHECK_MS_MIN = 10, PARK_CHECK_MS_MAX = 250 };
 
-static uint64_t safe_duration_ms(uint64_t duration_ms)
+static uint64_t duration_minus_drift_margin_ms(uint64_t duration_ms)
 {
     return duration_ms - duration_ms / 10;
 }
@@ -27,25 +27,26 @@ void vxc_core_renew_lease(struct vxc_core *core, uint64_t sent_ms, uint64_t now_
 
     if (s->id != 0 && s->closed_ms == 0 && sent_ms >= core->lease_start_ms) {
         core->lease_start_ms = sent_ms;
-        s->doubtful = s->doubtful && now_ms >= sent_ms + safe_duration_ms(s->timeout_ms);
+        s->doubtful =
+            s->doubtful && now_ms >= sent_ms + duration_minus_drift_margin_ms(s->timeout_ms);
     }
 }
 
-void vxc_core_note_response(struct vxc_core *core, uint64_t end_offset, bool by_quorum,
-                            uint64_t now_ms)
+void vxc_core_update_lease_on_response(struct vxc_core *core, uint64_t end_offset, bool by_quorum,
+                                       uint64_t now_ms)
 {
-    if (core->mark_end == 0 || end_offset < core->mark_end) {
+    if (core->timed_write_end == 0 || end_offset < core->timed_write_end) {
         return;
     }
-    core->mark_end = 0; /* the next write to the socket is timed */
+    core->timed_write_end = 0; /* the next write to the socket is timed */
     if (by_quorum) {
-        vxc_core_renew_lease(core, core->mark_ms, now_ms);
+        vxc_core_renew_lease(core, core->timed_write_ms, now_ms);
     }
 }
 
 /* ---- the grace period ---- */
 
-bool vxc_core_must_park(const struct vxc_core *core)
+bool vxc_core_close_may_start_grace(const struct vxc_core *core)
 {
     const struct core_session *s = &core->session;
 
@@ -53,18 +54,18 @@ bool vxc_core_must_park(const struct vxc_core *core)
            !core->waives_grace && (s->is_attached || core->session_request_id != 0);
 }
 
-bool vxc_core_may_park(const struct vxc_core *core, int why)
+bool vxc_core_may_keep_abandoned_open(const struct vxc_core *core, int why)
 {
-    return vxc_core_must_park(core) && why != VXC_ECLOSED &&
+    return vxc_core_close_may_start_grace(core) && why != VXC_ECLOSED &&
            !VXC_PLANTED(lease_silent_connection_closed);
 }
 
-bool vxc_core_needs_parked(const struct vxc_core *core)
+bool vxc_core_needs_abandoned_open(const struct vxc_core *core)
 {
     return core->session.id != 0 && !core->session.is_attached;
 }
 
-uint64_t vxc_core_park_check_ms(const struct vxc_core *core)
+uint64_t vxc_core_close_check_interval_ms(const struct vxc_core *core)
 {
     return vxc_min_u64(vxc_max_u64(core->session.grace_ms_min / 20, PARK_CHECK_MS_MIN),
                        PARK_CHECK_MS_MAX);
@@ -74,7 +75,7 @@ void vxc_core_on_closed(struct vxc_core *core, uint64_t closed_ms)
 {
     struct core_session *s = &core->session;
 
-    if (core->hangup_ms != 0 && vxc_core_must_park(core)) {
+    if (core->hangup_ms != 0 && vxc_core_close_may_start_grace(core)) {
         closed_ms = vxc_min_u64(closed_ms, core->hangup_ms);
     }
     if (s->id != 0 && (s->closed_ms == 0 || closed_ms < s->closed_ms)) {
@@ -91,32 +92,32 @@ void vxc_core_on_hangup(struct vxc_core *core, uint64_t closed_ms)
 
 /* ---- doubt ---- */
 
-bool vxc_core_is_in_doubt(const struct vxc_core *core, uint64_t now_ms)
+bool vxc_core_is_lease_in_doubt(const struct vxc_core *core, uint64_t now_ms)
 {
-    return core->session.doubtful || now_ms >= vxc_core_doubt_ms(core) ||
-           (core->hangup_ms != 0 && vxc_core_must_park(core) &&
-            now_ms >= core->hangup_ms + safe_duration_ms(core->session.grace_ms_min));
+    return core->session.doubtful || now_ms >= vxc_core_lease_in_doubt_at_ms(core) ||
+           (core->hangup_ms != 0 && vxc_core_close_may_start_grace(core) &&
+            now_ms >= core->hangup_ms + duration_minus_drift_margin_ms(core->session.grace_ms_min));
 }
 
-uint64_t vxc_core_doubt_ms(const struct vxc_core *core)
+uint64_t vxc_core_lease_in_doubt_at_ms(const struct vxc_core *core)
 {
     const struct core_session *s = &core->session;
-    const uint64_t silent_ms = core->lease_start_ms + safe_duration_ms(s->timeout_ms);
-    const uint64_t closed_ms = s->closed_ms + safe_duration_ms(s->grace_ms_min);
+    const uint64_t silent_ms = core->lease_start_ms + duration_minus_drift_margin_ms(s->timeout_ms);
+    const uint64_t closed_ms = s->closed_ms + duration_minus_drift_margin_ms(s->grace_ms_min);
 
     if (s->id == 0 || s->doubtful || core->lease_start_ms == 0) {
         return UINT64_MAX;
     }
-    if (vxc_core_is_superseded(core, s->epoch)) {
+    if (vxc_core_is_epoch_superseded(core, s->epoch)) {
         return 0;
     }
     return s->closed_ms != 0 && s->grace_ms_min != 0 && closed_ms < silent_ms ? closed_ms
                                                                               : silent_ms;
 }
 
-static const char *doubt_reason(const struct vxc_core *core)
+static const char *why_session_may_have_expired(const struct vxc_core *core)
 {
-    if (vxc_core_is_superseded(core, core->session.epoch)) {
+    if (vxc_core_is_epoch_superseded(core, core->session.epoch)) {
         return "a site failover has started a new epoch, which expires all sessions";
     }
     return core->session.closed_ms != 0
@@ -125,10 +126,11 @@ static const char *doubt_reason(const struct vxc_core *core)
                : "the server is not responding; the session may have expired";
 }
 
-void vxc_core_check_doubt(struct vxc_core *core, uint64_t now_ms)
+void vxc_core_notify_if_lease_in_doubt(struct vxc_core *core, uint64_t now_ms)
 {
-    if (now_ms >= vxc_core_doubt_ms(core)) {
+    if (now_ms >= vxc_core_lease_in_doubt_at_ms(core)) {
         core->session.doubtful = true;
-        vxc_core_notify(core, VXC_NOTICE_SESSION_DOUBTFUL, core->session.id, 0, doubt_reason(core));
+        vxc_core_notify(core, VXC_NOTICE_SESSION_DOUBTFUL, core->session.id, 0,
+                        why_session_may_have_expired(core));
     }
 }

@@ -5,7 +5,7 @@
 
 /* ---- acquires ---- */
 
-void vxc_core_unprepare_lock(struct pending *p)
+void vxc_core_free_acquire_state(struct pending_request *p)
 {
     vxc_free(p->cancel);
     vxc_free(p->lock);
@@ -13,7 +13,7 @@ void vxc_core_unprepare_lock(struct pending *p)
     p->lock = NULL;
 }
 
-int vxc_core_prepare_lock(struct pending *p, const struct vxc_request *request)
+int vxc_core_allocate_acquire_state(struct pending_request *p, const struct vxc_request *request)
 {
     struct vxc_request cancel;
 
@@ -24,10 +24,10 @@ int vxc_core_prepare_lock(struct pending *p, const struct vxc_request *request)
     cancel = vxc_request(VXC_CALL_LOCK_CANCEL);
     cancel.name = request->name;
     cancel.id = p->sequence;
-    p->cancel = vxc_core_new_internal(&cancel);
+    p->cancel = vxc_core_new_internal_request(&cancel);
     p->lock = vxc_malloc(sizeof *p->lock + request->name.size);
     if (p->cancel == NULL || p->lock == NULL) {
-        vxc_core_unprepare_lock(p);
+        vxc_core_free_acquire_state(p);
         return VXC_ENOMEM;
     }
     *p->lock = (struct held_lock){.sequence = p->sequence, .name_size = request->name.size};
@@ -38,18 +38,18 @@ int vxc_core_prepare_lock(struct pending *p, const struct vxc_request *request)
 }
 
 /* Removes the acquire from the lock's queue, or releases the lock if it was granted. */
-static void cancel_acquire(struct vxc_core *core, struct pending *p)
+static void cancel_acquire(struct vxc_core *core, struct pending_request *p)
 {
     if (p->cancel != NULL && core->session.id != 0 && !core->session.closing &&
         vxc_core_may_have_executed(p)) {
-        vxc_core_add_internal(core, p->cancel);
+        vxc_core_queue_internal_request(core, p->cancel);
         p->cancel = NULL;
     }
 }
 
 void vxc_core_cancel_acquires(struct vxc_core *core)
 {
-    struct pending *p;
+    struct pending_request *p;
 
     TAILQ_FOREACH(p, &core->waiters.list, link)
     {
@@ -73,7 +73,7 @@ static bool has_name(const struct held_lock *lock, struct vxc_slice name)
     return vxc_slice_equal(name, vxc_slice(lock->name, lock->name_size));
 }
 
-static bool decode_release(const struct pending *p, struct vxc_message *m)
+static bool decode_release(const struct pending_request *p, struct vxc_message *m)
 {
     return (p->kind == VXC_KIND_LOCK_RELEASE || p->kind == VXC_KIND_LOCK_CANCEL) &&
            vxc_message_decode(p->kind, vxc_slice(p->payload, p->payload_size), m) == 0;
@@ -89,15 +89,16 @@ static bool releases_lock(const struct vxc_message *m, const struct held_lock *l
            has_name(lock, m->lock_release.lock);
 }
 
-static bool identifies_grant(const struct vxc_message *m)
+static bool targets_one_specific_grant(const struct vxc_message *m)
 {
     return m->kind == VXC_KIND_LOCK_CANCEL || m->lock_release.token != 0;
 }
 
 /* Whether a release was submitted before the grant arrived. */
-static bool has_early_release(const struct vxc_core *core, const struct held_lock *lock)
+static bool was_released_before_grant_arrived(const struct vxc_core *core,
+                                              const struct held_lock *lock)
 {
-    const struct pending *p;
+    const struct pending_request *p;
     struct vxc_message m;
 
     TAILQ_FOREACH(p, &core->pending, link)
@@ -109,7 +110,7 @@ static bool has_early_release(const struct vxc_core *core, const struct held_loc
     return false;
 }
 
-void vxc_core_note_release(struct vxc_core *core, struct pending *p)
+void vxc_core_note_release(struct vxc_core *core, struct pending_request *p)
 {
     struct held_lock *lock;
     struct vxc_message m;
@@ -118,7 +119,8 @@ void vxc_core_note_release(struct vxc_core *core, struct pending *p)
         return;
     }
     if (m.kind == VXC_KIND_LOCK_CANCEL) {
-        struct pending *acquire = vxc_core_find_acquire(core, m.lock_cancel.acquire_sequence);
+        struct pending_request *acquire =
+            vxc_core_find_acquire(core, m.lock_cancel.acquire_sequence);
 
         if (acquire != NULL) {
             acquire->can_time_out = false;
@@ -127,7 +129,7 @@ void vxc_core_note_release(struct vxc_core *core, struct pending *p)
     TAILQ_FOREACH(lock, &core->session.locks, link)
     {
         if (releases_lock(&m, lock) && !lock->releasing &&
-            (identifies_grant(&m) || !has_early_release(core, lock))) {
+            (targets_one_specific_grant(&m) || !was_released_before_grant_arrived(core, lock))) {
             lock->releasing = true;
             p->released_sequence = lock->sequence;
             return;
@@ -138,8 +140,9 @@ void vxc_core_note_release(struct vxc_core *core, struct pending *p)
 /* Flags the held locks that a completed release may have affected, and returns the oldest, or NULL.
  * A release without a fencing token that was submitted before its grant arrived may have released
  * any grant of that lock. */
-static struct held_lock *mark_held_releasing(struct vxc_core *core, const struct pending *p,
-                                             const struct vxc_message *m)
+static struct held_lock *flag_held_locks_as_releasing(struct vxc_core *core,
+                                                      const struct pending_request *p,
+                                                      const struct vxc_message *m)
 {
     struct held_lock *lock, *oldest = NULL;
 
@@ -158,10 +161,12 @@ static struct held_lock *mark_held_releasing(struct vxc_core *core, const struct
 
 /* Flags the pending acquires whose grant a completed release may have undone. A retried acquire
  * returns the cached grant, even if the lock has been released since. */
-static void mark_pending_releasing(struct pending_list *list, const struct pending *p,
-                                   const struct vxc_message *m, const struct vxc_reply *reply)
+static void flag_pending_acquires_as_releasing(struct pending_list *list,
+                                               const struct pending_request *p,
+                                               const struct vxc_message *m,
+                                               const struct vxc_reply *reply)
 {
-    struct pending *acquire;
+    struct pending_request *acquire;
 
     if (p->released_sequence != 0 || (reply->code == 0 && !reply->found)) {
         return;
@@ -185,17 +190,18 @@ static void forget_lock(struct vxc_core *core, struct held_lock *lock)
     vxc_free(lock);
 }
 
-void vxc_core_note_lock(struct vxc_core *core, struct pending *p, const struct vxc_reply *reply)
+void vxc_core_update_locks_on_reply(struct vxc_core *core, struct pending_request *p,
+                                    const struct vxc_reply *reply)
 {
     struct vxc_message m;
 
     if (decode_release(p, &m)) {
-        struct held_lock *released = mark_held_releasing(core, p, &m);
+        struct held_lock *released = flag_held_locks_as_releasing(core, p, &m);
 
-        mark_pending_releasing(&core->pending, p, &m, reply);
+        flag_pending_acquires_as_releasing(&core->pending, p, &m, reply);
         if (reply->code != 0) {
             /* a failed release may still be applied after the waiters' grants */
-            mark_pending_releasing(&core->waiters.list, p, &m, reply);
+            flag_pending_acquires_as_releasing(&core->waiters.list, p, &m, reply);
         }
         if (released != NULL && reply->code == 0) {
             forget_lock(core, released);
@@ -207,7 +213,7 @@ void vxc_core_note_lock(struct vxc_core *core, struct pending *p, const struct v
     } else if (reply->code != 0 && reply->code != VXC_ECANCELED) {
         cancel_acquire(core, p);
     }
-    vxc_core_unprepare_lock(p);
+    vxc_core_free_acquire_state(p);
 }
 
 void vxc_core_forget_locks(struct vxc_core *core)
@@ -243,13 +249,14 @@ bool vxc_core_holds_lock(const struct vxc_core *core, struct vxc_slice name, uin
 {
     const struct held_lock *lock;
 
-    if (core->session.id == 0 || core->session.closing || vxc_core_is_in_doubt(core, now_ms)) {
+    if (core->session.id == 0 || core->session.closing ||
+        vxc_core_is_lease_in_doubt(core, now_ms)) {
         return false;
     }
     TAILQ_FOREACH(lock, &core->session.locks, link)
     {
         if (has_name(lock, name) && (!lock->releasing || VXC_PLANTED(lease_held_until_released))) {
-            return !has_early_release(core, lock);
+            return !was_released_before_grant_arrived(core, lock);
         }
     }
     return false;

@@ -12,7 +12,7 @@
 /* The buffer is compacted once it starts with more sent bytes than this. */
 #define COMPACT_THRESHOLD_BYTES VXC_MIB
 
-static void drop_loan(struct vxc_core *core, struct loan *loan)
+static void free_borrowed_output(struct vxc_core *core, struct borrowed_output *loan)
 {
     TAILQ_REMOVE(&core->loans, loan, link);
     if (loan->owner != NULL) {
@@ -24,23 +24,23 @@ static void drop_loan(struct vxc_core *core, struct loan *loan)
 
 void vxc_core_output_clear(struct vxc_core *core)
 {
-    struct loan *loan;
+    struct borrowed_output *loan;
 
     while ((loan = TAILQ_FIRST(&core->loans)) != NULL) {
-        drop_loan(core, loan);
+        free_borrowed_output(core, loan);
     }
     core->out.size = core->out_sent = 0;
-    core->out_offset = core->lent_bytes = core->sent_bytes = core->mark_end = 0;
+    core->out_offset = core->lent_bytes = core->sent_bytes = core->timed_write_end = 0;
     core->out_is_broken = false;
     core->renewals = (struct core_renewals){0};
 }
 
 /* ---- adding ---- */
 
-static int add_payload(struct vxc_core *core, struct pending *p, size_t offset)
+static int add_payload(struct vxc_core *core, struct pending_request *p, size_t offset)
 {
     const size_t payload_at = core->out.size;
-    struct loan *loan;
+    struct borrowed_output *loan;
     int rv;
 
     if (vxc_buffer_append(&core->out, p->payload, p->payload_size) != 0) {
@@ -55,9 +55,9 @@ static int add_payload(struct vxc_core *core, struct pending *p, size_t offset)
         vxc_frame_cancel(&core->out, offset);
         return VXC_ENOMEM;
     }
-    *loan = (struct loan){
+    *loan = (struct borrowed_output){
         .owner = p, .insert_offset = core->out_offset + payload_at + p->lent_at, .rest = p->lent};
-    rv = vxc_frame_finish_around(&core->out, offset, p->lent, payload_at + p->lent_at);
+    rv = vxc_frame_finish_with_borrowed_bytes(&core->out, offset, p->lent, payload_at + p->lent_at);
     if (rv != 0) {
         vxc_free(loan);
         return rv;
@@ -68,13 +68,13 @@ static int add_payload(struct vxc_core *core, struct pending *p, size_t offset)
     return 0;
 }
 
-int vxc_core_output_add(struct vxc_core *core, struct pending *p, uint64_t floor)
+int vxc_core_output_add(struct vxc_core *core, struct pending_request *p, uint64_t floor)
 {
     size_t offset;
     int rv;
 
     /* A faulty server may answer "busy" to a partly sent frame, which must still be finished. */
-    vxc_core_output_release(core, p);
+    vxc_core_output_copy_borrowed(core, p);
     if (p->sequence != 0) {
         offset = vxc_frame_begin_sequenced(&core->out, p->flags, p->kind, p->request_id,
                                            p->sequence, floor);
@@ -88,9 +88,9 @@ int vxc_core_output_add(struct vxc_core *core, struct pending *p, uint64_t floor
     return rv;
 }
 
-void vxc_core_output_release(struct vxc_core *core, struct pending *p)
+void vxc_core_output_copy_borrowed(struct vxc_core *core, struct pending_request *p)
 {
-    struct loan *loan = p->loan;
+    struct borrowed_output *loan = p->loan;
 
     if (loan == NULL) {
         return;
@@ -118,7 +118,7 @@ bool vxc_core_has_output(const struct vxc_core *core)
 size_t vxc_core_output(const struct vxc_core *core, struct vxc_slice *parts, size_t parts_max)
 {
     size_t own = core->out_sent, count = 0;
-    const struct loan *loan;
+    const struct borrowed_output *loan;
 
     if (!vxc_core_has_output(core)) {
         return 0;
@@ -143,9 +143,9 @@ size_t vxc_core_output(const struct vxc_core *core, struct vxc_slice *parts, siz
 
 /* The number of unsent bytes in `out` before the first borrowed value, or all of them if there is
  * none. */
-static size_t own_before_loan(const struct vxc_core *core)
+static size_t buffered_bytes_before_borrowed(const struct vxc_core *core)
 {
-    const struct loan *loan = TAILQ_FIRST(&core->loans);
+    const struct borrowed_output *loan = TAILQ_FIRST(&core->loans);
     return loan == NULL ? core->out.size - core->out_sent
                         : (size_t)(loan->insert_offset - core->out_offset) - core->out_sent;
 }
@@ -153,8 +153,8 @@ static size_t own_before_loan(const struct vxc_core *core)
 static void consume_sent(struct vxc_core *core, size_t size)
 {
     while (size > 0) {
-        struct loan *loan = TAILQ_FIRST(&core->loans);
-        const size_t own = own_before_loan(core);
+        struct borrowed_output *loan = TAILQ_FIRST(&core->loans);
+        const size_t own = buffered_bytes_before_borrowed(core);
         if (own > 0 || loan == NULL) {
             const size_t step = size < own ? size : own;
             vxc_check(step > 0);
@@ -166,7 +166,7 @@ static void consume_sent(struct vxc_core *core, size_t size)
         loan->rest = vxc_slice(loan->rest.data + step, loan->rest.size - step);
         size -= step;
         if (loan->rest.size == 0) {
-            drop_loan(core, loan);
+            free_borrowed_output(core, loan);
         }
     }
 }
@@ -176,9 +176,9 @@ void vxc_core_sent(struct vxc_core *core, size_t size, uint64_t now_ms)
     consume_sent(core, size);
     vxc_core_note_send_time(core, now_ms);
     core->sent_bytes += size;
-    if (core->mark_end == 0) {
-        core->mark_end = core->sent_bytes;
-        core->mark_ms = now_ms;
+    if (core->timed_write_end == 0) {
+        core->timed_write_end = core->sent_bytes;
+        core->timed_write_ms = now_ms;
     }
     if (core->awaits_pong && core->ping_ms == 0 && core->ping_end <= core->sent_bytes) {
         core->ping_ms = now_ms;

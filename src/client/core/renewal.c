@@ -14,29 +14,31 @@ void vxc_core_note_send_time(struct vxc_core *core, uint64_t now_ms)
 {
     struct core_renewals *r = &core->renewals;
 
-    if (r->mark_count == 0 ||
-        now_ms - r->marks[(r->mark_count - 1) % VXC_CLIENT_SEND_MARKS].sent_ms >
-            core->session.timeout_ms / VXC_CLIENT_SEND_MARKS) {
-        r->marks[r->mark_count++ % VXC_CLIENT_SEND_MARKS] =
-            (struct send_mark){.offset = core->sent_bytes, .sent_ms = now_ms};
+    if (r->send_time_count == 0 ||
+        now_ms - r->send_times[(r->send_time_count - 1) % VXC_CLIENT_SEND_TIME_SAMPLES].sent_ms >
+            core->session.timeout_ms / VXC_CLIENT_SEND_TIME_SAMPLES) {
+        r->send_times[r->send_time_count++ % VXC_CLIENT_SEND_TIME_SAMPLES] =
+            (struct send_time_sample){.offset = core->sent_bytes, .sent_ms = now_ms};
     }
 }
 
 /* A lower bound on when the last of the first `size` bytes was sent; 0 = unknown. */
 static uint64_t send_time_ms(const struct core_renewals *r, uint64_t size)
 {
-    for (uint64_t i = r->mark_count; i > 0 && r->mark_count - i < VXC_CLIENT_SEND_MARKS; i--) {
-        const struct send_mark *mark = &r->marks[(i - 1) % VXC_CLIENT_SEND_MARKS];
+    for (uint64_t i = r->send_time_count;
+         i > 0 && r->send_time_count - i < VXC_CLIENT_SEND_TIME_SAMPLES; i--) {
+        const struct send_time_sample *sample =
+            &r->send_times[(i - 1) % VXC_CLIENT_SEND_TIME_SAMPLES];
 
-        if (mark->offset < size) {
-            return mark->sent_ms;
+        if (sample->offset < size) {
+            return sample->sent_ms;
         }
     }
     return 0;
 }
 
 /* A lower bound on the client's clock when the server's showed `server_ms`; 0 = unknown. */
-static uint64_t to_client_time_ms(struct clock_pair pair, uint64_t server_ms)
+static uint64_t to_client_time_ms(struct client_server_time_pair pair, uint64_t server_ms)
 {
     const uint64_t elapsed_ms = server_ms - pair.received_ms;
 
@@ -50,7 +52,8 @@ int vxc_core_on_renewal(struct vxc_core *core, const struct vxc_msg_event_renewa
 {
     struct core_session *s = &core->session;
     struct core_renewals *r = &core->renewals;
-    const struct clock_pair pair = {send_time_ms(r, m->received_bytes), m->received_ms};
+    const struct client_server_time_pair pair = {send_time_ms(r, m->received_bytes),
+                                                 m->received_ms};
 
     if (s->id == 0 || m->session != s->id || s->on_done != NULL || core->leaving ||
         core->state == VXC_CORE_HELLO || m->received_bytes > core->sent_bytes) {

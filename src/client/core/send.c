@@ -22,7 +22,7 @@
 
 static uint64_t current_floor(const struct vxc_core *core)
 {
-    const struct pending *p = TAILQ_FIRST(&core->waiters.list);
+    const struct pending_request *p = TAILQ_FIRST(&core->waiters.list);
     const uint64_t oldest =
         p != NULL && (!core->has_shared_locks || VXC_PLANTED(waiter_holds_floor))
             ? p->sequence
@@ -40,8 +40,8 @@ static uint64_t current_floor(const struct vxc_core *core)
 /* Sends the next request. After VXC_ENOMEM or VXC_ETOOBIG, it remains the next one. */
 static int send_next(struct vxc_core *core, uint64_t now_ms)
 {
-    struct pending *p = core->send.next;
-    struct core_window *window = &core->window;
+    struct pending_request *p = core->send.next;
+    struct core_send_window *window = &core->window;
     int rv;
 
     if (core->sent_count == 0) {
@@ -70,21 +70,21 @@ static int send_next(struct vxc_core *core, uint64_t now_ms)
 
 static bool may_send_next(const struct vxc_core *core)
 {
-    const struct pending *p = core->send.next;
+    const struct pending_request *p = core->send.next;
 
     return p != NULL && !core->send.is_stopped &&
            (p->state != PENDING_WAITING || !vxc_window_is_full(core, p));
 }
 
-static uint64_t restart_ms(const struct vxc_core *core)
+static uint64_t resend_due_ms(const struct vxc_core *core)
 {
-    const struct core_send *send = &core->send;
+    const struct core_send_queue *send = &core->send;
 
     return send->retry_ms == 0 || (send->is_stopped && core->sent_count > 0) ? UINT64_MAX
                                                                              : send->retry_ms;
 }
 
-void vxc_send_append(struct vxc_core *core, struct pending *p, uint64_t now_ms)
+void vxc_send_queue_append(struct vxc_core *core, struct pending_request *p, uint64_t now_ms)
 {
     TAILQ_INSERT_TAIL(&core->pending, p, link);
     vxc_window_add_pending(&core->window, p);
@@ -98,7 +98,7 @@ void vxc_send_append(struct vxc_core *core, struct pending *p, uint64_t now_ms)
     }
 }
 
-void vxc_send_unlink(struct vxc_core *core, struct pending *p)
+void vxc_send_queue_unlink(struct vxc_core *core, struct pending_request *p)
 {
     if (core->send.next == p) {
         core->send.next = TAILQ_NEXT(p, link);
@@ -109,24 +109,24 @@ void vxc_send_unlink(struct vxc_core *core, struct pending *p)
 
 static void send_or_fail_next(struct vxc_core *core, uint64_t now_ms)
 {
-    struct pending *p = core->send.next;
+    struct pending_request *p = core->send.next;
     const int rv = send_next(core, now_ms);
 
     if (rv != 0 && p->internal) {
         core->send.next = TAILQ_NEXT(p, link);
-        vxc_send_retry(core, p, now_ms);
+        vxc_send_queue_retry(core, p, now_ms);
     } else if (rv != 0) {
         vxc_core_fail_attempt(core, p, rv, vxc_strerror(rv));
     }
 }
 
-void vxc_send_waiting(struct vxc_core *core, uint64_t now_ms)
+void vxc_send_queue_flush(struct vxc_core *core, uint64_t now_ms)
 {
-    if (vxc_core_may_write(core) && restart_ms(core) <= now_ms) {
-        core->send = (struct core_send){.next = TAILQ_FIRST(&core->pending)};
+    if (vxc_core_may_write(core) && resend_due_ms(core) <= now_ms) {
+        core->send = (struct core_send_queue){.next = TAILQ_FIRST(&core->pending)};
     }
     while (vxc_core_may_write(core) && may_send_next(core)) {
-        struct pending *p = core->send.next;
+        struct pending_request *p = core->send.next;
 
         if (p->state != PENDING_WAITING) {
             core->send.next = TAILQ_NEXT(p, link);
@@ -138,17 +138,17 @@ void vxc_send_waiting(struct vxc_core *core, uint64_t now_ms)
     }
 }
 
-uint64_t vxc_send_due_ms(const struct vxc_core *core)
+uint64_t vxc_send_queue_due_ms(const struct vxc_core *core)
 {
     if (!vxc_core_may_write(core)) {
         return UINT64_MAX;
     }
-    return may_send_next(core) ? 0 : restart_ms(core);
+    return may_send_next(core) ? 0 : resend_due_ms(core);
 }
 
 /* If the resume fails, the server rejects these requests, because the connection has no session.
  * Any other request would take effect regardless, so it waits, and all later ones wait for it. */
-void vxc_send_sequenced(struct vxc_core *core, uint64_t now_ms)
+void vxc_send_queue_pipeline_after_resume(struct vxc_core *core, uint64_t now_ms)
 {
     int rv = 0;
 
@@ -158,9 +158,9 @@ void vxc_send_sequenced(struct vxc_core *core, uint64_t now_ms)
     }
 }
 
-void vxc_send_restart(struct vxc_core *core)
+void vxc_send_queue_restart(struct vxc_core *core)
 {
-    core->send = (struct core_send){.next = TAILQ_FIRST(&core->pending)};
+    core->send = (struct core_send_queue){.next = TAILQ_FIRST(&core->pending)};
     core->window.late_since_ms = 0;
     core->window.overdue_count = core->window.overdue_bytes = 0;
     if (VXC_PLANTED(window_reset_by_reconnection)) {
@@ -172,19 +172,19 @@ void vxc_send_restart(struct vxc_core *core)
 
 /* Destroying a lock that is in use does not stop the queue, because a later request may release
  * it. */
-static bool stops_queue(const struct pending *p)
+static bool refusal_stops_send_queue(const struct pending_request *p)
 {
     return !VXC_PLANTED(retries_unordered) &&
            (p->sequence != 0 || (!p->read && !p->internal && p->kind != VXC_KIND_LOCK_DESTROY));
 }
 
-void vxc_send_retry(struct vxc_core *core, struct pending *p, uint64_t now_ms)
+void vxc_send_queue_retry(struct vxc_core *core, struct pending_request *p, uint64_t now_ms)
 {
-    struct core_send *send = &core->send;
+    struct core_send_queue *send = &core->send;
 
     vxc_core_set_request_state(core, p, PENDING_WAITING);
     p->was_refused = true;
-    if (stops_queue(p)) {
+    if (refusal_stops_send_queue(p)) {
         send->is_stopped = true;
         /* Later reads stay valid if this is an acquire that the server has already queued. */
         send->discards_reads |= !p->was_queued && !VXC_PLANTED(read_passes_refused_write);
@@ -199,20 +199,22 @@ void vxc_send_retry(struct vxc_core *core, struct pending *p, uint64_t now_ms)
 }
 
 /* A write whose earlier attempt may have been applied is still retried, to learn its outcome. */
-void vxc_send_fail_overtaken(struct vxc_core *core, const struct pending *write)
+void vxc_send_queue_fail_overtaken_writes(struct vxc_core *core,
+                                          const struct pending_request *write)
 {
-    struct pending *next;
+    struct pending_request *next;
 
     if (core->preserves_order || write->sequence == 0) {
         return;
     }
-    for (struct pending *p = TAILQ_FIRST(&core->pending); p != write; p = next) {
+    for (struct pending_request *p = TAILQ_FIRST(&core->pending); p != write; p = next) {
         next = TAILQ_NEXT(p, link);
         if (p->sequence != 0 && !p->internal && !vxc_core_may_have_executed(p) &&
             !VXC_PLANTED(overtaken_write_is_resent)) {
-            vxc_core_fail(core, p, VXC_EBUSY,
-                          "the server was busy and has since accepted a later write, so a retry "
-                          "would change their order; this write had no effect");
+            vxc_core_fail_request(
+                core, p, VXC_EBUSY,
+                "the server was busy and has since accepted a later write, so a retry "
+                "would change their order; this write had no effect");
         }
     }
 }

@@ -49,7 +49,7 @@ int vxc_core_establish_session(struct vxc_core *core, uint64_t session, struct v
         memcpy(s->secret, secret.data, secret.size);
     }
     if (core->state == VXC_CORE_READY && core->provisional) {
-        vxc_core_start_leaving(core, core->sent_ms);
+        vxc_core_start_leaving_node(core, core->sent_ms);
     } else if (core->state == VXC_CORE_READY) {
         return vxc_core_begin_session(core, core->sent_ms);
     }
@@ -58,7 +58,7 @@ int vxc_core_establish_session(struct vxc_core *core, uint64_t session, struct v
 
 /* The index after which the server must resend events. The newest index is resent too, because some
  * of its events may have been lost; duplicates are skipped. */
-static uint64_t resume_index(const struct core_session *s)
+static uint64_t event_replay_start_index(const struct core_session *s)
 {
     return s->event_index <= s->seen_index ? s->seen_index : s->event_index - 1;
 }
@@ -88,7 +88,7 @@ static struct vxc_message resume_message(struct vxc_core *core)
     m.session_resume =
         (struct vxc_msg_session_resume){.session = s->id,
                                         .secret = vxc_slice(s->secret, s->secret_size),
-                                        .last_event_index = resume_index(s),
+                                        .last_event_index = event_replay_start_index(s),
                                         .close_grace_ms = s->sent_grace_ms};
     return m;
 }
@@ -149,14 +149,14 @@ int vxc_core_request_session(struct vxc_core *core, uint64_t now_ms)
     } else {
         m = resume_message(core);
     }
-    s->grace_request_id = 0; /* forgets an update from an earlier connection */
-    core->mark_end = 0;      /* the lease starts with this request, not an earlier one */
+    s->grace_request_id = 0;   /* forgets an update from an earlier connection */
+    core->timed_write_end = 0; /* the lease starts with this request, not an earlier one */
     core->session_request_id = vxc_core_next_request_id(core);
     rv = vxc_message_frame(&m, VXC_FRAME_REQUEST, core->session_request_id, &core->out);
     /* Pipeline only on a new connection, which cannot have another session, and only for a session
      * that this client already had. */
     if (rv == 0 && core->state == VXC_CORE_HELLO && s->id != 0 && s->on_done == NULL) {
-        vxc_send_sequenced(core, now_ms);
+        vxc_send_queue_pipeline_after_resume(core, now_ms);
     }
     return rv;
 }
@@ -172,7 +172,7 @@ int vxc_core_begin_session(struct vxc_core *core, uint64_t now_ms)
 /* The server rejects the requests behind a failed resume, so this attempt does not count. */
 static void requeue_pipelined(struct vxc_core *core)
 {
-    struct pending *p;
+    struct pending_request *p;
 
     TAILQ_FOREACH(p, &core->pending, link)
     {
@@ -180,15 +180,15 @@ static void requeue_pipelined(struct vxc_core *core)
             vxc_core_set_request_state(core, p, PENDING_WAITING);
         }
     }
-    vxc_send_restart(core);
+    vxc_send_queue_restart(core);
 }
 
 /* ---- losing and closing ---- */
 
 /* The close request whose earlier attempt may have ended the session, or NULL. */
-static struct pending *retried_close(const struct vxc_core *core)
+static struct pending_request *find_retried_session_close(const struct vxc_core *core)
 {
-    struct pending *p;
+    struct pending_request *p;
 
     TAILQ_FOREACH(p, &core->pending, link)
     {
@@ -204,7 +204,7 @@ void vxc_core_lose_session(struct vxc_core *core, const char *text)
 {
     const uint64_t id = core->session.id;
     struct vxc_error unknown = {0};
-    struct pending *p, *next;
+    struct pending_request *p, *next;
 
     (void)vxc_error_set(&unknown, VXC_EUNKNOWN,
                         "the session was lost before the response (%.400s); the outcome is unknown",
@@ -220,15 +220,15 @@ void vxc_core_lose_session(struct vxc_core *core, const char *text)
             continue;
         }
         if (vxc_core_may_have_executed(p)) {
-            vxc_core_fail(core, p, unknown.code, unknown.text);
+            vxc_core_fail_request(core, p, unknown.code, unknown.text);
         } else {
-            vxc_core_fail(core, p, VXC_ESESSION, text);
+            vxc_core_fail_request(core, p, VXC_ESESSION, text);
         }
     }
-    p = retried_close(core);
+    p = find_retried_session_close(core);
     if (p != NULL) {
         vxc_core_forget_locks(core);
-        vxc_core_finish(core, p, &(struct vxc_reply){.message = ""});
+        vxc_core_finish_request(core, p, &(struct vxc_reply){.message = ""});
         return;
     }
     vxc_core_lose_locks(core, text);
@@ -266,7 +266,7 @@ static int on_session_refused(struct vxc_core *core, const struct vxc_message *m
     struct vxc_error text = {0};
     struct vxc_reply reply;
 
-    vxc_payload_reply_of(m, &reply, &text);
+    vxc_payload_reply_from_message(m, &reply, &text);
     if (reply.code == 0) {
         return vxc_error_set(
             err, VXC_EPROTO,
@@ -333,7 +333,7 @@ int vxc_core_on_session_reply(struct vxc_core *core, const struct vxc_message *m
     s->grace_ms_min = s->sent_grace_ms;
     s->is_attached = true;
     s->closed_ms = s->denied_ms = 0;
-    vxc_core_note_response(core, core->sent_bytes, true, now_ms);
+    vxc_core_update_lease_on_response(core, core->sent_bytes, true, now_ms);
     if (r->secret.size > 0) {
         memcpy(s->secret, r->secret.data, r->secret.size);
         s->secret_size = r->secret.size;
@@ -354,17 +354,17 @@ int vxc_core_on_session_reply(struct vxc_core *core, const struct vxc_message *m
 
 /* Makes the session's requests time out at the next tick. In another session, a retry could be
  * applied twice. */
-static void abandon_sequenced(struct vxc_core *core)
+static void expire_session_bound_requests(struct vxc_core *core)
 {
-    struct pending *p;
+    struct pending_request *p;
 
     vxc_waiters_requeue(core, UINT64_MAX);
     TAILQ_FOREACH(p, &core->pending, link)
     {
         if (vxc_core_is_session_bound(p)) {
-            vxc_core_unprepare_lock(p);
+            vxc_core_free_acquire_state(p);
             p->deadline_ms = 0;
-            vxc_core_note_due(core, 0);
+            vxc_core_schedule_deadline_check(core, 0);
         }
     }
 }
@@ -375,10 +375,10 @@ void vxc_core_forget_session(struct vxc_core *core)
     const bool close_failed = core->session.closing && core->session.is_attached;
     const bool is_resuming = core->state != VXC_CORE_DOWN && core->session_request_id != 0;
 
-    abandon_sequenced(core);
+    expire_session_bound_requests(core);
     if (core->session.id != 0 && (close_failed || is_resuming)) {
         /* Further requests on this connection would renew the lease. */
-        vxc_core_start_leaving(core, core->sent_ms);
+        vxc_core_start_leaving_node(core, core->sent_ms);
     }
     vxc_core_forget_locks(core);
     core->session = (struct core_session){.name = name};
@@ -415,7 +415,7 @@ uint32_t vxc_core_lease_ms(const struct vxc_core *core)
     return (s->wanted || s->id != 0) && !is_handed_off ? s->timeout_ms : 0;
 }
 
-uint64_t vxc_core_sequence(const struct vxc_core *core)
+uint64_t vxc_core_next_sequence(const struct vxc_core *core)
 {
     return core->session.next_sequence;
 }

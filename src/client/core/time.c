@@ -19,7 +19,7 @@ static uint64_t ping_interval_ms(const struct vxc_core *core)
 
 /* Whether a response is outstanding that a new connection could get sooner. TCP backs off after
  * packet loss, so that holds even for the only server, if a session makes retries safe. */
-static bool wants_fast_timeout(const struct vxc_core *core)
+static bool needs_short_silence_timeout(const struct vxc_core *core)
 {
     return core->sent_count + core->window.overdue_count > 0 &&
            (core->has_other_servers ||
@@ -47,7 +47,7 @@ static uint64_t ping_due_ms(const struct vxc_core *core)
     if (core->options.is_probe) {
         return core->received_ms + VXC_CLIENT_PROBE_HELLO_MS;
     }
-    if (!wants_fast_timeout(core)) {
+    if (!needs_short_silence_timeout(core)) {
         return idle_ms;
     }
     stalled_ms += VXC_CLIENT_PING_AFTER_MS;
@@ -69,8 +69,8 @@ static void send_ping(struct vxc_core *core, uint64_t now_ms)
 void vxc_core_on_pong(struct vxc_core *core, uint64_t now_ms)
 {
     if (core->awaits_pong && core->state == VXC_CORE_READY && !core->leaving) {
-        vxc_core_note_response(core, core->ping_end, false,
-                               now_ms); /* a ping has its own send time */
+        vxc_core_update_lease_on_response(core, core->ping_end, false,
+                                          now_ms); /* a ping has its own send time */
         vxc_core_renew_lease(core, core->ping_ms, now_ms);
     }
     core->awaits_pong = false;
@@ -142,8 +142,9 @@ static uint64_t silence_timeout_ms(const struct vxc_core *core)
                                                          : single_server_ms;
     }
     if (!core->has_other_servers) {
-        return wants_fast_timeout(core) ? vxc_min_u64(2 * multi_server_ms, single_server_ms)
-                                        : single_server_ms;
+        return needs_short_silence_timeout(core)
+                   ? vxc_min_u64(2 * multi_server_ms, single_server_ms)
+                   : single_server_ms;
     }
     if (core->state == VXC_CORE_HELLO) {
         multi_server_ms = VXC_CLIENT_HELLO_MS;
@@ -176,7 +177,8 @@ uint64_t vxc_core_silent_since_ms(const struct vxc_core *core)
 
 /* Only a sequenced request resets the silence timeout. Without a session it stays long, because
  * each reconnection leaves the outcome of writes unknown. */
-void vxc_core_note_latency(struct vxc_core *core, const struct pending *p, uint64_t now_ms)
+void vxc_core_reset_silence_backoff_if_fast(struct vxc_core *core, const struct pending_request *p,
+                                            uint64_t now_ms)
 {
     if (p->sequence != 0 && now_ms < p->written_ms + VXC_CLIENT_SILENCE_MS &&
         !VXC_PLANTED(patience_never_shrinks)) {
@@ -198,13 +200,13 @@ static int on_silence_timeout(struct vxc_core *core, uint64_t now_ms, struct vxc
 
 /* ---- requests ---- */
 
-void vxc_core_fail_overdue(struct vxc_core *core, struct pending *p)
+void vxc_core_fail_overdue(struct vxc_core *core, struct pending_request *p)
 {
     const bool is_unsent = p->state == PENDING_WAITING && (p->read || !p->ever_sent);
     const bool is_held_back = vxc_core_may_write(core) && p->deadline_ms != 0 &&
                               !vxc_core_may_have_executed(p); /* deadline 0: session abandoned */
     struct vxc_error obstacle = {0}, failure = {0};
-    const bool is_explained = vxc_core_explain_wait(core, &obstacle);
+    const bool is_explained = vxc_core_explain_no_usable_primary(core, &obstacle);
     const char *cause = is_explained ? obstacle.text : core->disconnect_reason;
 
     if (p->too_stale && core->searching) {
@@ -213,16 +215,16 @@ void vxc_core_fail_overdue(struct vxc_core *core, struct pending *p)
                             "%u ms, and %.380s",
                             core->max_staleness_ms,
                             is_explained ? cause : "no primary is reachable");
-        vxc_core_fail(core, p, failure.code, failure.text);
+        vxc_core_fail_request(core, p, failure.code, failure.text);
     } else if (is_unsent && (core->searching || is_explained) && !is_held_back) {
-        vxc_core_fail(core, p, VXC_ENOTPRIMARY,
-                      is_explained ? cause : "the cluster has no primary");
+        vxc_core_fail_request(core, p, VXC_ENOTPRIMARY,
+                              is_explained ? cause : "the cluster has no primary");
     } else if ((p->was_refused || core->send.is_stopped) && !vxc_core_may_have_executed(p)) {
-        vxc_core_fail(core, p, VXC_EBUSY,
-                      core->busy_text[0] != '\0' ? core->busy_text
-                                                 : "the server is busy; retry later");
+        vxc_core_fail_request(core, p, VXC_EBUSY,
+                              core->busy_text[0] != '\0' ? core->busy_text
+                                                         : "the server is busy; retry later");
     } else if (is_held_back && !p->read) {
-        vxc_core_fail(
+        vxc_core_fail_request(
             core, p, VXC_EBUSY,
             "the request was not sent, because earlier ones were still in flight: the "
             "cluster or the link is slow, or this client writes faster than them; reduce the rate");
@@ -230,27 +232,27 @@ void vxc_core_fail_overdue(struct vxc_core *core, struct pending *p)
         (void)vxc_error_set(&failure, VXC_ETIMEOUT, "timed out waiting for a response%s%s%s",
                             is_unsent || p->read ? "" : "; the write may still take effect",
                             cause[0] == '\0' ? "" : ": ", cause);
-        vxc_core_fail(core, p, failure.code, failure.text);
+        vxc_core_fail_request(core, p, failure.code, failure.text);
     }
 }
 
 void vxc_core_expire_all(struct vxc_core *core, uint64_t now_ms)
 {
-    struct pending *p;
+    struct pending_request *p;
 
     vxc_waiters_requeue(core, UINT64_MAX);
     TAILQ_FOREACH(p, &core->pending, link)
     {
         p->deadline_ms = p->deadline_ms < now_ms ? p->deadline_ms : now_ms;
     }
-    vxc_core_note_due(core, now_ms);
+    vxc_core_schedule_deadline_check(core, now_ms);
     vxc_core_fail_session_wait(core, VXC_ECLOSED, core->disconnect_reason);
 }
 
 /* Fails the overdue requests, and finds the next deadline. */
 static void expire_requests(struct vxc_core *core, uint64_t now_ms)
 {
-    struct pending *p, *next;
+    struct pending_request *p, *next;
 
     vxc_waiters_requeue(core, now_ms);
     for (p = TAILQ_FIRST(&core->pending); p != NULL; p = next) {
@@ -263,7 +265,7 @@ static void expire_requests(struct vxc_core *core, uint64_t now_ms)
     core->next_due_ms = core->waiters.due_ms;
     TAILQ_FOREACH(p, &core->pending, link)
     {
-        vxc_core_note_due(core, p->deadline_ms);
+        vxc_core_schedule_deadline_check(core, p->deadline_ms);
     }
 }
 
@@ -274,18 +276,18 @@ int vxc_core_tick(struct vxc_core *core, uint64_t now_ms, struct vxc_error *err)
     if (core->next_due_ms <= now_ms) {
         expire_requests(core, now_ms);
     }
-    vxc_send_waiting(core, now_ms);
-    vxc_core_check_doubt(core, now_ms);
+    vxc_send_queue_flush(core, now_ms);
+    vxc_core_notify_if_lease_in_doubt(core, now_ms);
     if (core->state == VXC_CORE_DOWN) {
         return 0;
     }
     if (core->out_is_broken) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory while copying a partly sent value");
     }
-    if (core->state != VXC_CORE_HELLO && vxc_core_is_superseded(core, vxc_core_epoch(core))) {
+    if (core->state != VXC_CORE_HELLO && vxc_core_is_epoch_superseded(core, vxc_core_epoch(core))) {
         return vxc_error_set(err, VXC_ECONFLICT, "a site failover has started a newer epoch");
     }
-    if (core->leaving && (now_ms >= core->leave_ms || vxc_core_may_leave(core))) {
+    if (core->leaving && (now_ms >= core->leave_ms || vxc_core_may_disconnect_safely(core))) {
         return vxc_core_error_not_primary(core, err);
     }
     if (silence_deadline_ms(core) <= now_ms) {
@@ -308,7 +310,7 @@ int vxc_core_tick(struct vxc_core *core, uint64_t now_ms, struct vxc_error *err)
 
 uint64_t vxc_core_due_ms(const struct vxc_core *core)
 {
-    uint64_t due = vxc_min_u64(core->next_due_ms, vxc_core_doubt_ms(core));
+    uint64_t due = vxc_min_u64(core->next_due_ms, vxc_core_lease_in_doubt_at_ms(core));
 
     if (core->state == VXC_CORE_DOWN) {
         return due;
@@ -316,7 +318,7 @@ uint64_t vxc_core_due_ms(const struct vxc_core *core)
     if (core->out_is_broken) {
         return 0;
     }
-    due = vxc_min_u64(due, vxc_min_u64(keepalive_due_ms(core), vxc_send_due_ms(core)));
+    due = vxc_min_u64(due, vxc_min_u64(keepalive_due_ms(core), vxc_send_queue_due_ms(core)));
     if (core->state != VXC_CORE_READY) {
         return vxc_min_u64(due, silence_deadline_ms(core));
     }

@@ -5,15 +5,15 @@
 
 #include "base/minmax.h"
 
-void vxc_waiters_enter(struct vxc_core *core, struct pending *p)
+void vxc_waiters_enter(struct vxc_core *core, struct pending_request *p)
 {
-    struct core_waiters *w = &core->waiters;
-    struct pending *before = TAILQ_LAST(&w->list, pending_list);
+    struct core_lock_waiters *w = &core->waiters;
+    struct pending_request *before = TAILQ_LAST(&w->list, pending_list);
 
     while (before != NULL && before->order > p->order) {
         before = TAILQ_PREV(before, pending_list, link);
     }
-    vxc_send_unlink(core, p);
+    vxc_send_queue_unlink(core, p);
     if (before != NULL) {
         TAILQ_INSERT_AFTER(&w->list, before, p, link);
     } else {
@@ -27,9 +27,9 @@ void vxc_waiters_enter(struct vxc_core *core, struct pending *p)
     w->due_ms = vxc_min_u64(w->due_ms, p->deadline_ms);
 }
 
-void vxc_waiters_leave(struct vxc_core *core, struct pending *p)
+void vxc_waiters_leave(struct vxc_core *core, struct pending_request *p)
 {
-    struct pending *after = TAILQ_FIRST(&core->pending);
+    struct pending_request *after = TAILQ_FIRST(&core->pending);
 
     while (after != NULL && after->order < p->order) {
         after = TAILQ_NEXT(after, link);
@@ -43,7 +43,7 @@ void vxc_waiters_leave(struct vxc_core *core, struct pending *p)
     }
 }
 
-void vxc_waiters_forget(struct vxc_core *core, struct pending *p)
+void vxc_waiters_forget(struct vxc_core *core, struct pending_request *p)
 {
     if (p->was_queued) {
         core->waiters.count--;
@@ -54,14 +54,14 @@ void vxc_waiters_forget(struct vxc_core *core, struct pending *p)
 /* Goes from newest to oldest, so that each is inserted near the front of the pending list. */
 void vxc_waiters_requeue(struct vxc_core *core, uint64_t deadline_ms_max)
 {
-    struct core_waiters *w = &core->waiters;
-    struct pending *before;
+    struct core_lock_waiters *w = &core->waiters;
+    struct pending_request *before;
 
     if (w->due_ms > deadline_ms_max) {
         return;
     }
     w->due_ms = UINT64_MAX;
-    for (struct pending *p = TAILQ_LAST(&w->list, pending_list); p != NULL; p = before) {
+    for (struct pending_request *p = TAILQ_LAST(&w->list, pending_list); p != NULL; p = before) {
         before = TAILQ_PREV(p, pending_list, link);
         if (p->deadline_ms <= deadline_ms_max) {
             p->ever_sent = true;
@@ -72,9 +72,9 @@ void vxc_waiters_requeue(struct vxc_core *core, uint64_t deadline_ms_max)
     }
 }
 
-struct pending *vxc_core_find_acquire(const struct vxc_core *core, uint64_t sequence)
+struct pending_request *vxc_core_find_acquire(const struct vxc_core *core, uint64_t sequence)
 {
-    struct pending *p;
+    struct pending_request *p;
 
     LIST_FOREACH(p, &core->waiters.buckets[sequence % WAITER_BUCKETS], bucket_link)
     {

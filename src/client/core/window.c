@@ -21,68 +21,70 @@ enum { RESPONSE_OVERHEAD = 32 };
 
 /* ---- accounting ---- */
 
-static uint64_t frame_size_of(const struct pending *p)
+static uint64_t frame_size_of(const struct pending_request *p)
 {
     return VXC_FRAME_HEADER_SIZE + p->payload_size + p->lent.size;
 }
 
-static void load_add(struct load *load, const struct pending *p)
+static void request_totals_add(struct request_totals *load, const struct pending_request *p)
 {
     load->bytes += frame_size_of(p);
     load->data_reads += p->read && p->accesses_data;
     load->writes += !p->read;
 }
 
-static void load_subtract(struct load *load, const struct pending *p)
+static void request_totals_subtract(struct request_totals *load, const struct pending_request *p)
 {
     load->bytes -= frame_size_of(p);
     load->data_reads -= p->read && p->accesses_data;
     load->writes -= !p->read;
 }
 
-static uint64_t bytes_with_responses(const struct core_window *w, const struct load *load)
+static uint64_t bytes_with_responses(const struct core_send_window *w,
+                                     const struct request_totals *load)
 {
     return load->bytes + load->data_reads * w->read_bytes + load->writes * w->write_bytes;
 }
 
-static uint64_t request_bytes_with_response(const struct core_window *w, const struct pending *p)
+static uint64_t request_bytes_with_response(const struct core_send_window *w,
+                                            const struct pending_request *p)
 {
     return frame_size_of(p) + (p->read ? w->read_bytes : w->write_bytes);
 }
 
-void vxc_window_init(struct core_window *w)
+void vxc_window_init(struct core_send_window *w)
 {
-    *w = (struct core_window){.bytes_max = VXC_CLIENT_WINDOW_BYTES_FIRST};
+    *w = (struct core_send_window){.bytes_max = VXC_CLIENT_WINDOW_BYTES_FIRST};
 }
 
-void vxc_window_add_pending(struct core_window *w, const struct pending *p)
+void vxc_window_add_pending(struct core_send_window *w, const struct pending_request *p)
 {
-    load_add(&w->pending, p);
+    request_totals_add(&w->pending, p);
     if (w->late_since_ms != 0) {
-        load_add(&w->submitted, p);
+        request_totals_add(&w->submitted, p);
     }
 }
 
-void vxc_window_remove_pending(struct core_window *w, const struct pending *p)
+void vxc_window_remove_pending(struct core_send_window *w, const struct pending_request *p)
 {
-    load_subtract(&w->pending, p);
+    request_totals_subtract(&w->pending, p);
 }
 
-void vxc_window_add_sent(struct core_window *w, struct pending *p, uint64_t now_ms)
+void vxc_window_add_sent(struct core_send_window *w, struct pending_request *p, uint64_t now_ms)
 {
     p->earlier_reads = w->sent.data_reads;
-    load_add(&w->sent, p);
+    request_totals_add(&w->sent, p);
     w->writes_since_floor += !p->read;
-    p->window_bytes = vxc_window_bytes(w);
+    p->window_bytes = vxc_window_bytes_in_flight(w);
     p->written_ms = now_ms;
 }
 
-void vxc_window_remove_sent(struct core_window *w, const struct pending *p)
+void vxc_window_remove_sent(struct core_send_window *w, const struct pending_request *p)
 {
-    load_subtract(&w->sent, p);
+    request_totals_subtract(&w->sent, p);
 }
 
-uint64_t vxc_window_bytes(const struct core_window *w)
+uint64_t vxc_window_bytes_in_flight(const struct core_send_window *w)
 {
     return bytes_with_responses(w, &w->sent) + w->overdue_bytes;
 }
@@ -99,7 +101,7 @@ bool vxc_window_may_raise_floor(const struct vxc_core *core)
 
 static bool fills_response_cache(const struct vxc_core *core)
 {
-    const struct core_window *w = &core->window;
+    const struct core_send_window *w = &core->window;
     const uint64_t count =
         vxc_window_may_raise_floor(core) ? w->sent.writes : w->writes_since_floor;
 
@@ -109,7 +111,7 @@ static bool fills_response_cache(const struct vxc_core *core)
 
 /* Reads in flight are also limited by count, because their responses may be much larger than
  * estimated. */
-static bool awaits_read_sizes(const struct core_window *w)
+static bool has_reached_read_limit(const struct core_send_window *w)
 {
     return w->sent.data_reads >= VXC_CLIENT_WINDOW_READS_MIN + w->extra_reads &&
            !VXC_PLANTED(reads_are_sent_at_once);
@@ -118,7 +120,7 @@ static bool awaits_read_sizes(const struct core_window *w)
 /* One server stall looks like a long round trip, and would widen the window enough to build a long
  * queue. Once such a queue has formed, the window is minimal until the round trip is measured
  * again. */
-static uint64_t bytes_max_now(const struct core_window *w)
+static uint64_t effective_window_bytes(const struct core_send_window *w)
 {
     return w->raised_ms != 0 && w->latency_ms >= 2 * w->round_trip_ms &&
                    !VXC_PLANTED(stall_widens_window)
@@ -126,7 +128,7 @@ static uint64_t bytes_max_now(const struct core_window *w)
                : w->bytes_max;
 }
 
-bool vxc_window_is_full(const struct vxc_core *core, const struct pending *p)
+bool vxc_window_is_full(const struct vxc_core *core, const struct pending_request *p)
 {
     /* A close has no sequence number, so it would overtake a write that the server refuses. */
     if (core->sent_count >= VXC_CLIENT_PENDING_MAX ||
@@ -135,14 +137,14 @@ bool vxc_window_is_full(const struct vxc_core *core, const struct pending *p)
         return true;
     }
     return !VXC_PLANTED(window_unlimited) &&
-           (vxc_window_bytes(&core->window) >= bytes_max_now(&core->window) ||
+           (vxc_window_bytes_in_flight(&core->window) >= effective_window_bytes(&core->window) ||
             (p->sequence != 0 && fills_response_cache(core)) ||
-            (p->read && p->accesses_data && awaits_read_sizes(&core->window)));
+            (p->read && p->accesses_data && has_reached_read_limit(&core->window)));
 }
 
 /* ---- measuring ---- */
 
-static uint64_t latency_of(const struct pending *p, uint64_t now_ms)
+static uint64_t latency_of(const struct pending_request *p, uint64_t now_ms)
 {
     return now_ms > p->written_ms ? now_ms - p->written_ms : 1;
 }
@@ -154,8 +156,8 @@ static uint64_t target_latency_ms(uint64_t round_trip_ms)
 
 /* The bytes that would complete within the target latency at the rate that this request has seen.
  * They are more than it had in flight if it was faster than the target. */
-static uint64_t bytes_in_target(const struct core_window *w, const struct pending *p,
-                                uint64_t latency_ms)
+static uint64_t bytes_within_target_latency(const struct core_send_window *w,
+                                            const struct pending_request *p, uint64_t latency_ms)
 {
     const uint64_t target_ms = vxc_min_u64(target_latency_ms(w->round_trip_ms), p->timeout_ms / 2);
 
@@ -172,14 +174,14 @@ static void update_size_estimate(uint64_t *expected, uint64_t size)
 
 /* Whether the latest latency is a round trip without a queue. A window that has shrunk needlessly
  * gets such a sample, and grows again. */
-static bool is_round_trip_sample(const struct core_window *w, const struct pending *p)
+static bool is_round_trip_sample(const struct core_send_window *w, const struct pending_request *p)
 {
     const uint64_t light_bytes = request_bytes_with_response(w, p) + VXC_CLIENT_WINDOW_BYTES_MIN;
 
     if (p->window_bytes >= light_bytes) {
         return false;
     }
-    if (vxc_window_bytes(w) < light_bytes || VXC_PLANTED(window_widened_by_batch)) {
+    if (vxc_window_bytes_in_flight(w) < light_bytes || VXC_PLANTED(window_widened_by_batch)) {
         return true;
     }
     /* With later requests in flight, the latency may include their share of a commit. A sharp rise
@@ -189,7 +191,8 @@ static bool is_round_trip_sample(const struct core_window *w, const struct pendi
            !VXC_PLANTED(slow_commit_closes_window);
 }
 
-static void measure_round_trip(struct core_window *w, const struct pending *p, uint64_t now_ms)
+static void measure_round_trip(struct core_send_window *w, const struct pending_request *p,
+                               uint64_t now_ms)
 {
     if (w->latency_ms > w->round_trip_ms + VXC_CLIENT_WINDOW_QUEUE_MS) {
         w->raised_ms = now_ms;
@@ -202,11 +205,11 @@ static void measure_round_trip(struct core_window *w, const struct pending *p, u
     w->round_trip_ms = w->latency_ms;
 }
 
-void vxc_window_on_response(struct core_window *w, const struct pending *p, uint64_t size,
-                            uint64_t now_ms)
+void vxc_window_on_response(struct core_send_window *w, const struct pending_request *p,
+                            uint64_t size, uint64_t now_ms)
 {
     if (w->late_since_ms != 0) {
-        load_add(&w->answered, p);
+        request_totals_add(&w->answered, p);
     }
     if (!p->accesses_data) { /* other operations can be slow regardless of load */
         return;
@@ -216,7 +219,7 @@ void vxc_window_on_response(struct core_window *w, const struct pending *p, uint
         measure_round_trip(w, p, now_ms);
     }
     w->round_trip_ms = vxc_min_u64(w->round_trip_ms, w->latency_ms);
-    const uint64_t bytes = bytes_in_target(w, p, w->latency_ms);
+    const uint64_t bytes = bytes_within_target_latency(w, p, w->latency_ms);
 
     /* A fast response to a small load does not show that a larger one would be slow. */
     w->bytes_max =
@@ -230,12 +233,13 @@ void vxc_window_on_response(struct core_window *w, const struct pending *p, uint
     }
 }
 
-void vxc_window_on_timeout(struct core_window *w, const struct pending *p, uint64_t now_ms)
+void vxc_window_on_timeout(struct core_send_window *w, const struct pending_request *p,
+                           uint64_t now_ms)
 {
     if (p->state != PENDING_SENT || !p->accesses_data) {
         return;
     }
-    const uint64_t bytes = bytes_in_target(w, p, latency_of(p, now_ms));
+    const uint64_t bytes = bytes_within_target_latency(w, p, latency_of(p, now_ms));
 
     if (bytes < p->window_bytes) {
         w->bytes_max = vxc_max_u64(vxc_min_u64(bytes, w->bytes_max), VXC_CLIENT_WINDOW_BYTES_MIN);
@@ -250,7 +254,7 @@ void vxc_window_on_timeout(struct core_window *w, const struct pending *p, uint6
 }
 
 /* The request's own size is no longer known, so it counts as the average. */
-void vxc_window_on_late_response(struct core_window *w)
+void vxc_window_on_late_response(struct core_send_window *w)
 {
     if (w->overdue_count > 0) {
         w->overdue_bytes -= w->overdue_bytes / w->overdue_count;
@@ -260,7 +264,8 @@ void vxc_window_on_late_response(struct core_window *w)
 
 /* ---- overload ---- */
 
-bool vxc_window_should_shed(struct core_window *w, const struct pending *p, uint64_t now_ms)
+bool vxc_window_should_shed(struct core_send_window *w, const struct pending_request *p,
+                            uint64_t now_ms)
 {
     const uint64_t margin_ms = p->timeout_ms / VXC_CLIENT_WINDOWS_PER_TIMEOUT;
     const uint64_t half_ms = p->timeout_ms / 2;
@@ -271,7 +276,7 @@ bool vxc_window_should_shed(struct core_window *w, const struct pending *p, uint
     }
     if (w->late_since_ms == 0) {
         w->late_since_ms = now_ms;
-        w->submitted = w->answered = (struct load){0};
+        w->submitted = w->answered = (struct request_totals){0};
     }
     /* The throughput is measured from now on, because a fault may have caused the backlog. */
     const uint64_t measured_ms = now_ms - w->late_since_ms;

@@ -29,14 +29,14 @@ bool vxc_operation_is_membership_change(int operation);
 
 /* For a reply from a release before 0.4.0, which reports a condition on a lock as invalid: changes
  * that error to VXC_EUNSUPPORTED. `kind` and `payload` are those of the request. */
-void vxc_payload_explain_old_server(uint16_t kind, struct vxc_slice payload,
-                                    struct vxc_reply *reply);
+void vxc_payload_translate_old_lock_error(uint16_t kind, struct vxc_slice payload,
+                                          struct vxc_reply *reply);
 
 /* Decodes the reply to any request. A message that is not a reply yields the code VXC_EPROTO. */
 void vxc_payload_read_reply(uint16_t kind, struct vxc_slice payload, struct vxc_reply *reply,
                             struct vxc_error *err);
-void vxc_payload_reply_of(const struct vxc_message *message, struct vxc_reply *reply,
-                          struct vxc_error *err);
+void vxc_payload_reply_from_message(const struct vxc_message *message, struct vxc_reply *reply,
+                                    struct vxc_error *err);
 
 /* Makes a deep copy, which `to` owns. Without memory, sets `to` to VXC_ENOMEM and returns false. */
 bool vxc_reply_copy(struct vxc_reply *to, const struct vxc_reply *from);

@@ -2,9 +2,9 @@
 #include "client/payload/payload.h"
 
 /* The encoding of the rows in a list. */
-enum rows_shape { ROWS_ITEMS = 1, ROWS_PAIRS = 2, ROWS_MESSAGES = 3 };
+enum rows_encoding { ROWS_ITEMS = 1, ROWS_PAIRS = 2, ROWS_MESSAGES = 3 };
 
-static struct vxc_rows rows_of(struct vxc_list list, enum rows_shape shape)
+static struct vxc_rows rows_of(struct vxc_list list, enum rows_encoding shape)
 {
     return (struct vxc_rows){
         .count = list.count, .shape = (int)shape, .rest = vxc_bytes_of(list.raw)};
@@ -77,19 +77,19 @@ static void reply_error(struct vxc_reply *reply, struct vxc_error *err, int code
     }
 }
 
-static int code_of(int64_t code)
+static int error_code_from_wire(int64_t code)
 {
     return code < 0 && code > -10000 ? (int)code : VXC_EPROTO;
 }
 
-void vxc_payload_reply_of(const struct vxc_message *m, struct vxc_reply *reply,
-                          struct vxc_error *err)
+void vxc_payload_reply_from_message(const struct vxc_message *m, struct vxc_reply *reply,
+                                    struct vxc_error *err)
 {
     *reply = (struct vxc_reply){.message = ""};
     switch (m->kind) {
     case VXC_KIND_ERROR_REPLY:
         reply->index = m->error_reply.index;
-        reply_error(reply, err, code_of(m->error_reply.code), m->error_reply.message);
+        reply_error(reply, err, error_code_from_wire(m->error_reply.code), m->error_reply.message);
         return;
     case VXC_KIND_LEGACY_ERROR:
         reply_error(reply, err, VXC_EPROTO, m->legacy_error.error);
@@ -166,7 +166,7 @@ void vxc_payload_read_reply(uint16_t kind, struct vxc_slice payload, struct vxc_
         (void)vxc_error_set(err, rv, "the server sent a malformed response of kind %u", kind);
         return;
     }
-    vxc_payload_reply_of(&m, reply, err);
+    vxc_payload_reply_from_message(&m, reply, err);
 }
 
 /* ---- notices ---- */
@@ -225,7 +225,7 @@ static int read_record(uint16_t kind, struct vxc_bytes bytes, struct vxc_message
     return vxc_message_decode(kind, vxc_slice_of(bytes), m) == 0 ? 0 : VXC_EPROTO;
 }
 
-static int64_t duration_of(struct vxc_opt_u64 ms)
+static int64_t optional_ms_or_minus_one(struct vxc_opt_u64 ms)
 {
     if (!ms.present) {
         return -1;
@@ -288,7 +288,7 @@ int vxc_member_record_read(struct vxc_bytes bytes, struct vxc_member_record *rec
                                          .rank = member->role,
                                          .address = vxc_bytes_of(member->address),
                                          .match_index = member->match_index,
-                                         .silent_ms = duration_of(member->silent_ms)};
+                                         .silent_ms = optional_ms_or_minus_one(member->silent_ms)};
     return 0;
 }
 
@@ -298,8 +298,9 @@ int vxc_member_site_record_read(struct vxc_bytes bytes, struct vxc_member_site_r
     if (read_record(VXC_KIND_MEMBER_INFO, bytes, &m) != 0) {
         return VXC_EPROTO;
     }
-    *record = (struct vxc_member_site_record){.site = vxc_bytes_of(m.member_info.site),
-                                              .lag_ms = duration_of(m.member_info.lag_ms)};
+    *record =
+        (struct vxc_member_site_record){.site = vxc_bytes_of(m.member_info.site),
+                                        .lag_ms = optional_ms_or_minus_one(m.member_info.lag_ms)};
     return 0;
 }
 
@@ -315,8 +316,8 @@ int vxc_failover_record_read(struct vxc_bytes bytes, struct vxc_failover_record 
                                            .index = f->index,
                                            .term = f->term,
                                            .unix_ms = f->unix_ms,
-                                           .lag_ms = duration_of(f->lag_ms),
-                                           .silent_ms = duration_of(f->silent_ms),
+                                           .lag_ms = optional_ms_or_minus_one(f->lag_ms),
+                                           .silent_ms = optional_ms_or_minus_one(f->silent_ms),
                                            .voters = f->voters,
                                            .removed = f->removed};
     return 0;

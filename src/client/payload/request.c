@@ -173,8 +173,8 @@ static int write_compares(const struct vxc_request *r, struct vxc_buffer *raw)
     return rv;
 }
 
-static int write_calls(const struct vxc_request *calls, size_t count, struct vxc_buffer *raw,
-                       struct vxc_error *err)
+static int write_transaction_operations(const struct vxc_request *calls, size_t count,
+                                        struct vxc_buffer *raw, struct vxc_error *err)
 {
     for (size_t i = 0; i < count; i++) {
         struct vxc_message m;
@@ -202,10 +202,10 @@ static int write_transaction(const struct vxc_request *r, struct vxc_buffer *out
     }
     rv = write_compares(r, &compares);
     if (rv == 0) {
-        rv = write_calls(r->then_calls, r->then_count, &then_raw, err);
+        rv = write_transaction_operations(r->then_calls, r->then_count, &then_raw, err);
     }
     if (rv == 0) {
-        rv = write_calls(r->else_calls, r->else_count, &else_raw, err);
+        rv = write_transaction_operations(r->else_calls, r->else_count, &else_raw, err);
     }
     if (rv == 0) {
         struct vxc_message m = {.kind = VXC_KIND_TRANSACTION};
@@ -224,21 +224,21 @@ static int write_transaction(const struct vxc_request *r, struct vxc_buffer *out
 }
 
 /* Whether the value is borrowed instead of copied. */
-static bool is_lent(const struct vxc_request *request)
+static bool is_value_borrowed(const struct vxc_request *request)
 {
     return (request->flags & VXC_REQUEST_BORROW) != 0 &&
            request->value.size >= VXC_CLIENT_BORROW_SIZE_MIN;
 }
 
-static int write_one(const struct vxc_request *request, struct vxc_buffer *out,
-                     struct vxc_slice *lent, size_t *lent_at, struct vxc_error *err)
+static int write_single_request(const struct vxc_request *request, struct vxc_buffer *out,
+                                struct vxc_slice *lent, size_t *lent_at, struct vxc_error *err)
 {
     struct vxc_message m;
     int rv = fill_message(request, &m, err);
 
-    if (rv == 0 && lent != NULL && is_lent(request)) {
+    if (rv == 0 && lent != NULL && is_value_borrowed(request)) {
         *lent = vxc_slice_of(request->value);
-        rv = vxc_message_encode_around(&m, *lent, out, lent_at);
+        rv = vxc_message_encode_with_borrowed_field(&m, *lent, out, lent_at);
         if (rv != VXC_EINVAL) { /* VXC_EINVAL: the message has no value field */
             return rv;
         }
@@ -261,8 +261,9 @@ int vxc_payload_write_zero_copy(const struct vxc_request *request, struct vxc_bu
     if (lent != NULL) {
         *lent = vxc_slice(NULL, 0);
     }
-    rv = request->operation == VXC_CALL_TRANSACTION ? write_transaction(request, out, err)
-                                                    : write_one(request, out, lent, lent_at, err);
+    rv = request->operation == VXC_CALL_TRANSACTION
+             ? write_transaction(request, out, err)
+             : write_single_request(request, out, lent, lent_at, err);
     size = out->size - before + (lent != NULL ? lent->size : 0);
     if (rv == 0 && size > VXC_FRAME_SIZE_MAX - VXC_FRAME_HEADER_SIZE - 16) {
         rv = vxc_error_set(err, VXC_ETOOBIG, "the request has %zu bytes; the limit is %u", size,
@@ -283,15 +284,16 @@ int vxc_payload_write(const struct vxc_request *request, struct vxc_buffer *out,
     return vxc_payload_write_zero_copy(request, out, NULL, NULL, err);
 }
 
-void vxc_payload_explain_old_server(uint16_t kind, struct vxc_slice payload,
-                                    struct vxc_reply *reply)
+void vxc_payload_translate_old_lock_error(uint16_t kind, struct vxc_slice payload,
+                                          struct vxc_reply *reply)
 {
     if (reply->code != VXC_EINVAL || kind != VXC_KIND_TRANSACTION) {
         return;
     }
     struct vxc_message m;
 
-    if (vxc_message_decode(kind, payload, &m) == 0 && vxc_message_compares_lock(&m.transaction)) {
+    if (vxc_message_decode(kind, payload, &m) == 0 &&
+        vxc_transaction_has_lock_condition(&m.transaction)) {
         reply->code = VXC_EUNSUPPORTED;
         reply->message = "a condition on a lock needs state format 6: upgrade all members to "
                          "release 0.4.0 or later (see vxc status)";

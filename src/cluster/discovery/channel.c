@@ -20,17 +20,18 @@ static int begin_exchange(struct vxc_discovery_channel *channel, bool outgoing,
     const struct vxc_tls_stream *tls = vxc_conn_tls(channel->conn);
 
     channel->transcript.version = VXC_PEER_VERSION_MAX;
-    if (tls != NULL && !vxc_tls_stream_binding(tls, channel->transcript.binding)) {
+    if (tls != NULL && !vxc_tls_stream_channel_binding(tls, channel->transcript.binding)) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
     return secret_of(channel, VXC_SECRET_OWN).size > 0
                ? 0
-               : vxc_conn_check_secretless(channel->conn, outgoing, channel->refuses_anonymous,
-                                           &channel->is_anonymous, err);
+               : vxc_conn_check_peer_without_secret(channel->conn, outgoing,
+                                                    channel->refuses_anonymous,
+                                                    &channel->is_anonymous, err);
 }
 
 /* Signs and sends `m`. `proof` points to its proof field. */
-static int send_signed(struct vxc_discovery_channel *channel, enum vxc_prover prover,
+static int send_signed(struct vxc_discovery_channel *channel, enum vxc_handshake_role prover,
                        struct vxc_message *m, struct vxc_slice *proof, struct vxc_error *err)
 {
     uint8_t bytes[VXC_PROOF_SIZE];
@@ -45,7 +46,7 @@ static int send_signed(struct vxc_discovery_channel *channel, enum vxc_prover pr
     return rv == 0 ? 0 : vxc_error_set(err, rv, "%s", vxc_strerror(rv));
 }
 
-static int verify(struct vxc_discovery_channel *channel, enum vxc_prover prover,
+static int verify(struct vxc_discovery_channel *channel, enum vxc_handshake_role prover,
                   const struct vxc_frame *frame, struct vxc_slice proof, struct vxc_error *err)
 {
     const struct vxc_slice secrets[VXC_SECRET_COUNT] = {secret_of(channel, VXC_SECRET_OWN),
@@ -154,7 +155,8 @@ int vxc_discovery_read_response(struct vxc_discovery_channel *channel,
 
     *response = (struct vxc_discovery_response){0};
     if (is_decoded && frame->kind == VXC_KIND_ERROR_REPLY) {
-        vxc_peer_read_text(m.error_reply.message, response->reason, sizeof response->reason);
+        vxc_peer_copy_sanitized_text(m.error_reply.message, response->reason,
+                                     sizeof response->reason);
         return m.error_reply.code == VXC_EKIND
                    ? vxc_error_set(err, VXC_EKIND, "it runs a release without --discover")
                    : vxc_error_set(err, VXC_EDENIED, "%s", response->reason);
@@ -173,9 +175,9 @@ int vxc_discovery_read_response(struct vxc_discovery_channel *channel,
     response->is_primary = r->is_primary;
     response->admitted_id = r->admitted_id;
     response->choice = r->choice;
-    vxc_site_copy(response->site, r->site);
+    vxc_site_name_copy(response->site, r->site);
     vxc_peer_read_address(r->address, from, response->address);
     vxc_peer_read_address(r->primary, from, response->primary);
-    vxc_peer_read_text(r->reason, response->reason, sizeof response->reason);
+    vxc_peer_copy_sanitized_text(r->reason, response->reason, sizeof response->reason);
     return verify(channel, VXC_PROVER_RESPONDER, frame, r->proof, err);
 }

@@ -18,7 +18,7 @@ struct vxc_discovery_channel {
     bool refuses_anonymous;
     bool is_anonymous;           /* of the other side; set when the exchange begins */
     enum vxc_secret_slot secret; /* the secret that both sides have */
-    struct vxc_transcript transcript;
+    struct vxc_handshake_transcript transcript;
 };
 
 /* For the dialer. An error reply is returned in *err. */

@@ -17,7 +17,7 @@ enum {
 };
 
 /* A host name or address that the current round resolves and queries. */
-struct name {
+struct name_lookup {
     char text[VXC_ADDRESS_TEXT_MAX];
     struct vxc_endpoint endpoint;
     struct vxc_lookup lookup;
@@ -25,7 +25,7 @@ struct name {
 };
 
 /* One dialed connection, until its on_close. */
-struct probe {
+struct discovery_query {
     struct vxc_discovery *discovery; /* NULL once the answer is complete */
     size_t index;                    /* in discovery->answers */
     struct vxc_discovery_channel channel;
@@ -35,17 +35,17 @@ struct probe {
 struct vxc_discovery {
     struct vxc_discovery_options options;
     struct vxc_secrets secrets;
-    struct name names[NAMES_MAX];
+    struct name_lookup names[NAMES_MAX];
     uint32_t given_count; /* names from --discover; the primary's slot is next */
     uint32_t name_count;
 
     bool is_in_round;
     uint64_t due_ms; /* the end of this round, or the start of the next */
     size_t count;
-    struct vxc_discovery_answer *answers;              /* NULL if this node only responds */
-    struct probe *probes[VXC_DISCOVERY_ADDRESSES_MAX]; /* by answer; NULL if complete */
+    struct vxc_discovery_query_result *answers; /* NULL if this node only responds */
+    struct discovery_query *probes[VXC_DISCOVERY_ADDRESSES_MAX]; /* by answer; NULL if complete */
     size_t previous_count;
-    struct vxc_discovery_answer *previous; /* the answers of the last round */
+    struct vxc_discovery_query_result *previous; /* the answers of the last round */
 };
 
 /* Errors and changes are ignored here, because vxc_cluster_reload_secrets() logs them. */
@@ -89,22 +89,22 @@ void vxc_discovery_accept(struct vxc_discovery *d, struct vxc_conn *conn,
 
 /* ---- querying one address ---- */
 
-static void complete_probe(struct probe *probe)
+static void complete_query(struct discovery_query *probe)
 {
     probe->discovery->probes[probe->index] = NULL;
     probe->discovery = NULL;
 }
 
-static void complete_and_close(struct probe *probe)
+static void complete_and_close(struct discovery_query *probe)
 {
-    complete_probe(probe);
+    complete_query(probe);
     vxc_conn_disconnect(probe->channel.conn, VXC_ECANCELED, "the discovery exchange is over",
                         false);
 }
 
 static void *on_open(void *data, struct vxc_conn *conn)
 {
-    struct probe *probe = data;
+    struct discovery_query *probe = data;
     struct vxc_discovery *d = probe->discovery;
     struct vxc_discovery_request request = {0};
 
@@ -122,8 +122,8 @@ static void *on_open(void *data, struct vxc_conn *conn)
 
 static void on_frame(void *data, struct vxc_conn *conn, const struct vxc_frame *frame)
 {
-    struct probe *probe = data;
-    struct vxc_discovery_answer *answer;
+    struct discovery_query *probe = data;
+    struct vxc_discovery_query_result *answer;
 
     (void)conn;
     if (probe->discovery == NULL) {
@@ -137,21 +137,21 @@ static void on_frame(void *data, struct vxc_conn *conn, const struct vxc_frame *
 
 static void on_close(void *data, struct vxc_conn *conn, int code, const char *reason)
 {
-    struct probe *probe = data;
+    struct discovery_query *probe = data;
 
     (void)conn;
     if (probe->discovery != NULL) {
         (void)vxc_error_set(&probe->discovery->answers[probe->index].error,
                             code != 0 ? code : VXC_ECLOSED, "%s", reason);
-        complete_probe(probe);
+        complete_query(probe);
     }
     vxc_buffer_free(&probe->channel.transcript.bytes);
     vxc_free(probe);
 }
 
-static void dial(struct vxc_discovery *d, struct vxc_discovery_answer *answer)
+static void dial(struct vxc_discovery *d, struct vxc_discovery_query_result *answer)
 {
-    struct probe *probe;
+    struct discovery_query *probe;
 
     if (d->secrets.slots[VXC_SECRET_OWN].bytes.size == 0 &&
         !vxc_address_is_loopback(answer->address)) {
@@ -164,7 +164,7 @@ static void dial(struct vxc_discovery *d, struct vxc_discovery_answer *answer)
         (void)vxc_error_set(&answer->error, VXC_ENOMEM, "out of memory");
         return;
     }
-    *probe = (struct probe){
+    *probe = (struct discovery_query){
         .discovery = d,
         .index = (size_t)(answer - d->answers),
         .channel = {.secrets = &d->secrets, .refuses_anonymous = d->options.refuses_anonymous},
@@ -182,10 +182,10 @@ static void dial(struct vxc_discovery *d, struct vxc_discovery_answer *answer)
     d->probes[probe->index] = probe;
 }
 
-static void query_address(struct vxc_discovery *d, struct vxc_discovery_answer *answer)
+static void query_address(struct vxc_discovery *d, struct vxc_discovery_query_result *answer)
 {
     for (size_t i = 0; d->options.is_current != NULL && i < d->previous_count; i++) {
-        const struct vxc_discovery_answer *previous = &d->previous[i];
+        const struct vxc_discovery_query_result *previous = &d->previous[i];
 
         if (strcmp(previous->address, answer->address) == 0 &&
             d->options.is_current(d->options.data, previous)) {
@@ -203,10 +203,10 @@ static void query_address(struct vxc_discovery *d, struct vxc_discovery_answer *
 
 /* Adds an answer that has no response yet. Returns NULL if the address already has one, or if there
  * are too many. The last slot then holds an error, so that the round cannot appear complete. */
-static struct vxc_discovery_answer *add_answer(struct vxc_discovery *d, const struct name *name,
-                                               const char *address)
+static struct vxc_discovery_query_result *
+add_pending_answer(struct vxc_discovery *d, const struct name_lookup *name, const char *address)
 {
-    struct vxc_discovery_answer *answer;
+    struct vxc_discovery_query_result *answer;
 
     for (size_t i = 0; i < d->count; i++) {
         if (strcmp(d->answers[i].address, address) == 0) {
@@ -231,9 +231,10 @@ static struct vxc_discovery_answer *add_answer(struct vxc_discovery *d, const st
     return answer;
 }
 
-static void fail_name(struct vxc_discovery *d, const struct name *name, const struct vxc_error *err)
+static void record_name_lookup_failure(struct vxc_discovery *d, const struct name_lookup *name,
+                                       const struct vxc_error *err)
 {
-    struct vxc_discovery_answer *answer = add_answer(d, name, name->text);
+    struct vxc_discovery_query_result *answer = add_pending_answer(d, name, name->text);
 
     if (answer != NULL) {
         answer->error = *err;
@@ -249,38 +250,41 @@ static bool is_loopback(const union vxc_address *address)
 
 /* Prefers non-loopback addresses, because /etc/hosts often maps a host's own name to loopback, and
  * then the preferred IP version, because a node usually listens on only one. */
-static int rank_of(const struct vxc_discovery *d, const union vxc_address *address)
+static int address_preference_rank(const struct vxc_discovery *d, const union vxc_address *address)
 {
     return 2 * !is_loopback(address) +
            ((address->any.sa_family == AF_INET6) == d->options.prefers_ipv6);
 }
 
-static void keep_best(const struct vxc_discovery *d, struct vxc_addresses *found)
+static void keep_most_preferred_addresses(const struct vxc_discovery *d,
+                                          struct vxc_addresses *found)
 {
     int best = 0;
     size_t count = 0;
 
     for (size_t i = 0; i < found->count; i++) {
-        best = rank_of(d, &found->list[i]) > best ? rank_of(d, &found->list[i]) : best;
+        best = address_preference_rank(d, &found->list[i]) > best
+                   ? address_preference_rank(d, &found->list[i])
+                   : best;
     }
     for (size_t i = 0; i < found->count; i++) {
-        if (rank_of(d, &found->list[i]) == best) {
+        if (address_preference_rank(d, &found->list[i]) == best) {
             found->list[count++] = found->list[i];
         }
     }
     found->count = count;
 }
 
-static void query_addresses(struct vxc_discovery *d, const struct name *name,
+static void query_addresses(struct vxc_discovery *d, const struct name_lookup *name,
                             struct vxc_addresses *found)
 {
-    keep_best(d, found);
+    keep_most_preferred_addresses(d, found);
     for (size_t i = 0; i < found->count; i++) {
         const socklen_t size = vxc_address_set_port(&found->list[i], name->endpoint.port);
         char ip_address[INET6_ADDRSTRLEN + 16] = ""; /* with space for an IPv6 scope */
         const char *host = ip_address;
         char address[VXC_ADDRESS_TEXT_MAX];
-        struct vxc_discovery_answer *answer;
+        struct vxc_discovery_query_result *answer;
 
         /* On failure the host stays empty, and the dial fails. */
         (void)getnameinfo(&found->list[i].any, size, ip_address, sizeof ip_address, NULL, 0,
@@ -292,7 +296,7 @@ static void query_addresses(struct vxc_discovery *d, const struct name *name,
         (void)snprintf(address, sizeof address,
                        strchr(host, ':') != NULL ? "[%.100s]:%s" : "%.100s:%s", host,
                        name->endpoint.port);
-        answer = add_answer(d, name, address);
+        answer = add_pending_answer(d, name, address);
         if (answer != NULL) {
             /* Keep the host name only if it identifies one node. A sole --discover name denotes all
              * nodes, even while it has one address. */
@@ -303,7 +307,7 @@ static void query_addresses(struct vxc_discovery *d, const struct name *name,
     }
 }
 
-static void end_lookup(struct vxc_discovery *d, struct name *name)
+static void end_lookup(struct vxc_discovery *d, struct name_lookup *name)
 {
     struct vxc_addresses found;
     struct vxc_error err = {0};
@@ -312,14 +316,14 @@ static void end_lookup(struct vxc_discovery *d, struct name *name)
     if (vxc_lookup_end(&name->lookup, &found, &err) == 0) {
         query_addresses(d, name, &found);
     } else {
-        fail_name(d, name, &err);
+        record_name_lookup_failure(d, name, &err);
     }
 }
 
 static void begin_round(struct vxc_discovery *d, uint64_t now_ms)
 {
-    struct vxc_discovery_answer *unused = d->previous;
-    struct vxc_cluster_spec extra = {0};
+    struct vxc_discovery_query_result *unused = d->previous;
+    struct vxc_cluster_address_list extra = {0};
 
     d->options.add_addresses(d->options.data, &extra);
     d->name_count = d->given_count + 1;
@@ -333,7 +337,7 @@ static void begin_round(struct vxc_discovery *d, uint64_t now_ms)
     d->answers = unused;
     d->count = 0;
     reload_secrets(d);
-    for (struct name *name = d->names; name < d->names + d->name_count; name++) {
+    for (struct name_lookup *name = d->names; name < d->names + d->name_count; name++) {
         struct vxc_error err = {0};
 
         if (vxc_endpoint_parse(name->text, strlen(name->text), &name->endpoint) != 0) {
@@ -341,22 +345,22 @@ static void begin_round(struct vxc_discovery *d, uint64_t now_ms)
         }
         name->is_pending = vxc_lookup_begin(&name->lookup, name->endpoint.host, &err) == 0;
         if (!name->is_pending) {
-            fail_name(d, name, &err);
+            record_name_lookup_failure(d, name, &err);
         }
     }
 }
 
-static void abandon_round(struct vxc_discovery *d)
+static void cancel_pending_queries(struct vxc_discovery *d)
 {
     static const struct vxc_error timeout_error = {.code = VXC_ETIMEOUT,
                                                    .text = "the DNS lookup timed out"};
 
-    for (struct name *name = d->names; name < d->names + d->name_count; name++) {
+    for (struct name_lookup *name = d->names; name < d->names + d->name_count; name++) {
         if (name->is_pending) {
             name->is_pending = false;
             (void)vxc_lookup_end(&name->lookup, NULL,
                                  NULL); /* a lookup that completes late is used by the next round */
-            fail_name(d, name, &timeout_error);
+            record_name_lookup_failure(d, name, &timeout_error);
         }
     }
     for (size_t i = 0; i < d->count; i++) {
@@ -369,13 +373,13 @@ static void abandon_round(struct vxc_discovery *d)
 
 /* Chooses the primary's address to query next round. It is kept while it responds as the
  * primary. */
-static void choose_referral(struct vxc_discovery *d)
+static void choose_primary_address_to_query(struct vxc_discovery *d)
 {
     char *referral = d->names[d->given_count].text;
     const char *named = "";
 
     for (size_t i = 0; i < d->count; i++) {
-        const struct vxc_discovery_answer *answer = &d->answers[i];
+        const struct vxc_discovery_query_result *answer = &d->answers[i];
 
         if (answer->error.code == 0 && answer->response.is_primary) {
             if (answer->position == d->given_count) {
@@ -397,15 +401,15 @@ static void end_round(struct vxc_discovery *d, uint64_t now_ms)
     uint64_t pause_ms;
     uint32_t random;
 
-    abandon_round(d);
+    cancel_pending_queries(d);
     if (d->count == VXC_DISCOVERY_ADDRESSES_MAX) {
         /* move the overflow error first, so that it is logged */
-        const struct vxc_discovery_answer overflow = d->answers[d->count - 1];
+        const struct vxc_discovery_query_result overflow = d->answers[d->count - 1];
 
         d->answers[d->count - 1] = d->answers[0];
         d->answers[0] = overflow;
     }
-    choose_referral(d);
+    choose_primary_address_to_query(d);
     pause_ms = d->options.on_round(d->options.data, d->answers, d->count);
     clock->random(clock->data, &random, sizeof random);
     d->due_ms = now_ms + vxc_backoff_jitter(pause_ms, random);
@@ -427,7 +431,7 @@ uint64_t vxc_discovery_turn(struct vxc_discovery *d)
         }
         begin_round(d, now_ms);
     }
-    for (struct name *name = d->names; name < d->names + d->name_count; name++) {
+    for (struct name_lookup *name = d->names; name < d->names + d->name_count; name++) {
         if (name->is_pending && vxc_lookup_is_done(&name->lookup)) {
             end_lookup(d, name);
         }
@@ -476,7 +480,7 @@ void vxc_discovery_free(struct vxc_discovery *d)
     if (d == NULL) {
         return;
     }
-    abandon_round(d);
+    cancel_pending_queries(d);
     vxc_secrets_free(&d->secrets);
     vxc_free(d->answers);
     vxc_free(d->previous);

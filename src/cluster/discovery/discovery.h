@@ -17,8 +17,8 @@
 struct vxc_discovery;
 
 struct vxc_discovery_options {
-    const struct vxc_cluster_spec *names; /* copied; count 0 = this node only responds */
-    bool prefers_ipv6;                    /* for names with both IPv4 and IPv6 addresses */
+    const struct vxc_cluster_address_list *names; /* copied; count 0 = this node only responds */
+    bool prefers_ipv6;                            /* for names with both IPv4 and IPv6 addresses */
     /* The single address on which this node listens, unless that is loopback; else NULL. It is
      * queried instead when a name resolves only to loopback, and so means this host. Borrowed. */
     const char *network_host;
@@ -34,11 +34,12 @@ struct vxc_discovery_options {
     void (*respond)(void *data, const struct vxc_discovery_request *request,
                     struct vxc_discovery_response *response);
     /* Adds extra addresses to the round that is starting. */
-    void (*add_addresses)(void *data, struct vxc_cluster_spec *extra);
+    void (*add_addresses)(void *data, struct vxc_cluster_address_list *extra);
     /* Whether an answer of the previous round can be reused. NULL = never. */
-    bool (*is_current)(void *data, const struct vxc_discovery_answer *answer);
+    bool (*is_current)(void *data, const struct vxc_discovery_query_result *answer);
     /* The answers are borrowed. Returns the ms until the next round, to which jitter is added. */
-    uint64_t (*on_round)(void *data, const struct vxc_discovery_answer *answers, size_t count);
+    uint64_t (*on_round)(void *data, const struct vxc_discovery_query_result *answers,
+                         size_t count);
 };
 
 int vxc_discovery_create(const struct vxc_discovery_options *options,

@@ -35,7 +35,7 @@ static void scan_row(void *data, const struct vxc_member_view *row)
     }
 }
 
-static void membership_scan(const struct vxc_enrollment *e, struct membership_scan *s)
+static void scan_membership(const struct vxc_enrollment_context *e, struct membership_scan *s)
 {
     /* Start above the founders' ids: a founder that was removed before it ever started has no
      * row. */
@@ -53,7 +53,7 @@ static void membership_scan(const struct vxc_enrollment *e, struct membership_sc
 
 /* Checks the member table first: while a member is down, address_of() alternates between its name
  * and its last IP address. */
-static bool has_address(const struct vxc_enrollment *e, uint64_t id, const char *address)
+static bool has_address(const struct vxc_enrollment_context *e, uint64_t id, const char *address)
 {
     struct vxc_member_view row;
 
@@ -63,8 +63,8 @@ static bool has_address(const struct vxc_enrollment *e, uint64_t id, const char 
 }
 
 /* Returns 0 if the candidate can be added, or the reason why it must wait. */
-static int check_vacancy(const struct vxc_enrollment *e, const struct membership_scan *s,
-                         struct vxc_error *err)
+static int check_candidate_can_be_added(const struct vxc_enrollment_context *e,
+                                        const struct membership_scan *s, struct vxc_error *err)
 {
     const char *wanted = s->request->address;
     const bool is_complete = s->voters >= vxc_replica_intended_topology(e->replica)->voters;
@@ -103,8 +103,8 @@ static int check_vacancy(const struct vxc_enrollment *e, const struct membership
     return 0;
 }
 
-static int propose_row(const struct vxc_enrollment *e, const struct membership_scan *s,
-                       uint64_t run_id)
+static int propose_member_table_row(const struct vxc_enrollment_context *e,
+                                    const struct membership_scan *s, uint64_t run_id)
 {
     uint8_t bytes[8];
     const struct vxc_command set = {.op = VXC_OP_MEMBER_SET,
@@ -120,19 +120,19 @@ static int propose_row(const struct vxc_enrollment *e, const struct membership_s
 /* A member table row whose id is not in the configuration may be about to be flagged as removed, by
  * a new primary or after vxc member remove. So its id joins the configuration only in the term that
  * wrote the row, and only once. */
-static int add_candidate(const struct vxc_enrollment *e, const struct membership_scan *s,
+static int add_candidate(const struct vxc_enrollment_context *e, const struct membership_scan *s,
                          uint64_t term, struct vxc_error *err)
 {
     int rv = vxc_replica_is_changing_members(e->replica)
                  ? vxc_error_set(err, VXC_EBUSY, "another membership change is in progress")
-                 : check_vacancy(e, s, err);
+                 : check_candidate_can_be_added(e, s, err);
 
     if (rv != 0) {
         return rv;
     }
     if (s->id == 0 ||
         (s->run_id != term && !(VXC_PLANTED(discovery_adds_old_row) && s->run_id < term))) {
-        rv = propose_row(e, s, term);
+        rv = propose_member_table_row(e, s, term);
         return rv == 0 ? 0
                        : vxc_error_set(err, rv, "the primary cannot add it: %s", vxc_strerror(rv));
     }
@@ -142,17 +142,17 @@ static int add_candidate(const struct vxc_enrollment *e, const struct membership
     }
     if (!VXC_PLANTED(discovery_adds_removed_member)) {
         /* if this fails, a removed candidate may be added again */
-        (void)propose_row(e, s, RUN_ID_ADDED);
+        (void)propose_member_table_row(e, s, RUN_ID_ADDED);
     }
     vxc_logger_event(e->logger, VXC_LOGGED_MEMBER_DISCOVERED,
                      "member=%" PRIu64 " role=standby address=%s", s->id, s->request->address);
     return 0;
 }
 
-static void promote(const struct vxc_enrollment *e, const struct membership_scan *s)
+static void promote(const struct vxc_enrollment_context *e, const struct membership_scan *s)
 {
     /* If this fails, the standby's next request retries it. */
-    if (e->expect != 0 && vxc_replica_has_vacancy(e->replica, s->id) &&
+    if (e->expect != 0 && vxc_replica_has_voter_vacancy_for(e->replica, s->id) &&
         vxc_replica_promote(e->replica, s->id, NULL, NULL) == 0) {
         vxc_logger_event(e->logger, VXC_LOGGED_MEMBER_DISCOVERED,
                          "member=%" PRIu64 " role=voter address=%s", s->id,
@@ -160,8 +160,9 @@ static void promote(const struct vxc_enrollment *e, const struct membership_scan
     }
 }
 
-void vxc_enroll(const struct vxc_enrollment *e, const struct vxc_discovery_request *request,
-                struct vxc_discovery_response *response)
+void vxc_enroll_discovered_node(const struct vxc_enrollment_context *e,
+                                const struct vxc_discovery_request *request,
+                                struct vxc_discovery_response *response)
 {
     struct membership_scan s = {.request = request};
     struct vxc_replica_status status;
@@ -180,7 +181,7 @@ void vxc_enroll(const struct vxc_enrollment *e, const struct vxc_discovery_reque
         memcmp(request->cluster_id, vxc_fsm_cluster_id(e->fsm), VXC_CLUSTER_ID_SIZE) != 0) {
         return;
     }
-    membership_scan(e, &s);
+    scan_membership(e, &s);
     if (request->node_id != 0) {
         promote(e, &s);
     } else if (s.member != NULL) {

@@ -17,7 +17,7 @@
 
 #include "cluster/discovery/exchange.h"
 
-struct vxc_enrollment {
+struct vxc_enrollment_context {
     struct vxc_replica *replica; /* borrowed; NULL = none */
     struct vxc_fsm *fsm;         /* borrowed */
     const struct vxc_logger *logger;
@@ -30,8 +30,8 @@ struct vxc_enrollment {
 
 /* Takes the next step for the sender of `request`. `response` already has this member's identity
  * and cluster id; this fills in is_primary, primary, admitted_id and reason. */
-void vxc_enroll(const struct vxc_enrollment *enrollment,
-                const struct vxc_discovery_request *request,
-                struct vxc_discovery_response *response);
+void vxc_enroll_discovered_node(const struct vxc_enrollment_context *enrollment,
+                                const struct vxc_discovery_request *request,
+                                struct vxc_discovery_response *response);
 
 #endif

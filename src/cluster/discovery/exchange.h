@@ -53,7 +53,7 @@ struct vxc_discovery_response {
 };
 
 /* The outcome of querying one address in a round. */
-struct vxc_discovery_answer {
+struct vxc_discovery_query_result {
     char address[VXC_ADDRESS_TEXT_MAX]; /* numeric, or a name that did not resolve */
     char name[VXC_ADDRESS_TEXT_MAX];    /* the name if it denotes only this node, else `address` */
     uint32_t position;                  /* the name's index in --discover */

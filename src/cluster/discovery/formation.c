@@ -9,20 +9,20 @@
 #include <string.h>
 
 /* The answers of one round. */
-struct round {
-    const struct vxc_discovery_answer *answers;
+struct round_results {
+    const struct vxc_discovery_query_result *answers;
     size_t count;
 };
 
 /* The distinct candidates of a round, in the order of their future ids. */
-struct view {
+struct candidate_list {
     uint32_t count; /* may exceed the capacity of `list`, which then holds the first ones */
     const struct vxc_discovery_response *list[VXC_CONFIGURATION_MEMBERS_MAX];
 };
 
-static enum vxc_formation_step wait_for(struct vxc_formation *f, const char *format, ...)
+static enum vxc_formation_step set_wait_reason(struct vxc_formation *f, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
-static enum vxc_formation_step wait_for(struct vxc_formation *f, const char *format, ...)
+static enum vxc_formation_step set_wait_reason(struct vxc_formation *f, const char *format, ...)
 {
     va_list args;
 
@@ -32,7 +32,8 @@ static enum vxc_formation_step wait_for(struct vxc_formation *f, const char *for
     return VXC_FORMATION_WAIT;
 }
 
-void vxc_formation_request(const struct vxc_formation *f, struct vxc_discovery_request *request)
+void vxc_formation_fill_request(const struct vxc_formation *f,
+                                struct vxc_discovery_request *request)
 {
     *request = (struct vxc_discovery_request){.incarnation = f->record.incarnation,
                                               .has_cluster_id = f->wants_cluster};
@@ -40,7 +41,8 @@ void vxc_formation_request(const struct vxc_formation *f, struct vxc_discovery_r
     memcpy(request->address, f->address, sizeof request->address);
 }
 
-void vxc_formation_respond(const struct vxc_formation *f, struct vxc_discovery_response *response)
+void vxc_formation_fill_response(const struct vxc_formation *f,
+                                 struct vxc_discovery_response *response)
 {
     *response =
         (struct vxc_discovery_response){.incarnation = f->record.incarnation,
@@ -57,7 +59,7 @@ void vxc_formation_respond(const struct vxc_formation *f, struct vxc_discovery_r
     memcpy(response->site, f->site, sizeof response->site);
 }
 
-static const struct vxc_discovery_response *response_at(struct round round, size_t i)
+static const struct vxc_discovery_response *response_at(struct round_results round, size_t i)
 {
     return round.answers[i].error.code == 0 ? &round.answers[i].response : NULL;
 }
@@ -97,7 +99,7 @@ static uint64_t own_id_in(const struct vxc_formation *f, const struct vxc_founde
 
 /* Two processes on copies of one data directory could agree to two founder lists at once, or share
  * an id. */
-static bool has_copies(struct vxc_formation *f, struct round round)
+static bool has_duplicate_data_directories(struct vxc_formation *f, struct round_results round)
 {
     for (size_t i = 0; i < round.count; i++) {
         const struct vxc_discovery_response *a = response_at(round, i);
@@ -111,10 +113,10 @@ static bool has_copies(struct vxc_formation *f, struct round round)
                       (b != NULL && b->incarnation == a->incarnation && b->run_id != a->run_id);
         }
         if (is_copy) {
-            (void)wait_for(f,
-                           "the node at %.100s and another one run on copies of one data "
-                           "directory: stop the copy and restart it with an empty directory",
-                           round.answers[i].address);
+            (void)set_wait_reason(f,
+                                  "the node at %.100s and another one run on copies of one data "
+                                  "directory: stop the copy and restart it with an empty directory",
+                                  round.answers[i].address);
             return true;
         }
     }
@@ -130,7 +132,7 @@ static enum vxc_formation_step become_founder(struct vxc_formation *f)
     return VXC_FORMATION_DONE;
 }
 
-static bool is_promised_cluster(const struct vxc_formation *f, const uint8_t *cluster_id)
+static bool is_id_of_agreed_cluster(const struct vxc_formation *f, const uint8_t *cluster_id)
 {
     uint8_t promised_id[VXC_CLUSTER_ID_SIZE];
 
@@ -144,12 +146,12 @@ static bool is_promised_cluster(const struct vxc_formation *f, const uint8_t *cl
 /* Returns the answer of a member, preferably the primary; NULL if no acceptable cluster responded.
  * *other is a member of a second cluster, or NULL. The cluster that --discover leads to takes
  * precedence over one that made contact, such as the standby site from before a restore. */
-static const struct vxc_discovery_answer *find_member(const struct vxc_formation *f,
-                                                      struct round round,
-                                                      const struct vxc_discovery_answer **other)
+static const struct vxc_discovery_query_result *
+find_existing_cluster_member(const struct vxc_formation *f, struct round_results round,
+                             const struct vxc_discovery_query_result **other)
 {
-    const struct vxc_discovery_answer *member = NULL;
-    const struct vxc_discovery_answer *listed = NULL;
+    const struct vxc_discovery_query_result *member = NULL;
+    const struct vxc_discovery_query_result *listed = NULL;
 
     *other = NULL;
     for (size_t i = 0; i < round.count; i++) {
@@ -179,8 +181,8 @@ static const struct vxc_discovery_answer *find_member(const struct vxc_formation
     return member;
 }
 
-static enum vxc_formation_step join(struct vxc_formation *f,
-                                    const struct vxc_discovery_answer *member, bool has_requested)
+static enum vxc_formation_step
+join(struct vxc_formation *f, const struct vxc_discovery_query_result *member, bool has_requested)
 {
     const struct vxc_discovery_response *r = &member->response;
     char id[VXC_CLUSTER_ID_TEXT_SIZE];
@@ -195,30 +197,33 @@ static enum vxc_formation_step join(struct vxc_formation *f,
     f->wants_cluster = true;
     vxc_cluster_id_text(r->cluster_id, id);
     if (r->is_primary) {
-        return wait_for(f, "joining cluster %s: %.400s", id,
-                        has_requested && r->reason[0] != '\0' ? r->reason : "requesting a node id");
+        return set_wait_reason(f, "joining cluster %s: %.400s", id,
+                               has_requested && r->reason[0] != '\0' ? r->reason
+                                                                     : "requesting a node id");
     }
     if (r->primary[0] != '\0') {
-        return wait_for(f, "joining cluster %s: waiting for its primary at %.100s to respond", id,
-                        r->primary);
+        return set_wait_reason(
+            f, "joining cluster %s: waiting for its primary at %.100s to respond", id, r->primary);
     }
-    return wait_for(f,
-                    "cluster %s (node %" PRIu64 " at %.100s) has no primary: start its other "
-                    "members, or see docs/operators/recovery.md, Quorum loss",
-                    id, r->node_id, member->address);
+    return set_wait_reason(f,
+                           "cluster %s (node %" PRIu64
+                           " at %.100s) has no primary: start its other "
+                           "members, or see docs/operators/recovery.md, Quorum loss",
+                           id, r->node_id, member->address);
 }
 
 /* ---- this candidate has agreed to a founder list ---- */
 
-static enum vxc_formation_step begin_next_attempt(struct vxc_formation *f)
+static enum vxc_formation_step restart_founding_attempt(struct vxc_formation *f)
 {
     f->record = (struct vxc_formation_record){.incarnation = f->record.incarnation,
                                               .attempt = f->record.attempt + 1};
-    (void)wait_for(f, "the nodes saw different founders and are trying again");
+    (void)set_wait_reason(f, "the nodes saw different founders and are trying again");
     return VXC_FORMATION_SAVE;
 }
 
-static const struct vxc_discovery_response *find_candidate(struct round round, uint64_t incarnation)
+static const struct vxc_discovery_response *find_candidate(struct round_results round,
+                                                           uint64_t incarnation)
 {
     for (size_t i = 0; i < round.count; i++) {
         const struct vxc_discovery_response *r = response_at(round, i);
@@ -230,7 +235,8 @@ static const struct vxc_discovery_response *find_candidate(struct round round, u
     return NULL;
 }
 
-static enum vxc_formation_step await_promises(struct vxc_formation *f, struct round round)
+static enum vxc_formation_step await_founders_agreement(struct vxc_formation *f,
+                                                        struct round_results round)
 {
     const struct vxc_founders *ours = &f->record.promised;
     const char *absent = NULL;
@@ -249,24 +255,25 @@ static enum vxc_formation_step await_promises(struct vxc_formation *f, struct ro
         } else if (r->attempt > founder->attempt ||
                    (r->promised.count > 0 && !is_same_list(&r->promised, ours) &&
                     r->attempt == founder->attempt)) {
-            return begin_next_attempt(f);
+            return restart_founding_attempt(f);
         } else if (!is_same_list(&r->promised, ours)) {
             undecided = address;
         }
     }
     if (absent != NULL && VXC_PLANTED(discovery_promise_released)) {
-        return begin_next_attempt(f);
+        return restart_founding_attempt(f);
     }
     if (absent != NULL) {
-        return wait_for(f,
-                        "the founder at %.100s does not respond: start it and check that "
-                        "--discover leads to it; if it has lost its data directory and no cluster "
-                        "is running, stop all nodes and restart them with empty data directories",
-                        absent);
+        return set_wait_reason(
+            f,
+            "the founder at %.100s does not respond: start it and check that "
+            "--discover leads to it; if it has lost its data directory and no cluster "
+            "is running, stop all nodes and restart them with empty data directories",
+            absent);
     }
     if (undecided != NULL && !VXC_PLANTED(discovery_without_all_promises)) {
-        return wait_for(f, "the founder at %.100s has not agreed yet; its log has the reason",
-                        undecided);
+        return set_wait_reason(
+            f, "the founder at %.100s has not agreed yet; its log has the reason", undecided);
     }
     return become_founder(f);
 }
@@ -274,7 +281,7 @@ static enum vxc_formation_step await_promises(struct vxc_formation *f, struct ro
 /* ---- choosing a founder list ---- */
 
 /* Orders by address first, so that node-0 gets id 1. */
-static int by_address(const void *a, const void *b)
+static int compare_by_address(const void *a, const void *b)
 {
     const struct vxc_discovery_response *x = *(const struct vxc_discovery_response *const *)a;
     const struct vxc_discovery_response *y = *(const struct vxc_discovery_response *const *)b;
@@ -284,7 +291,7 @@ static int by_address(const void *a, const void *b)
                       : (x->incarnation > y->incarnation) - (x->incarnation < y->incarnation);
 }
 
-static void collect_candidates(struct round round, struct view *view)
+static void collect_candidates(struct round_results round, struct candidate_list *view)
 {
     view->count = 0;
     for (size_t i = 0; i < round.count; i++) {
@@ -300,7 +307,8 @@ static void collect_candidates(struct round round, struct view *view)
 }
 
 /* The first position in --discover that leads to this candidate. */
-static uint32_t position_of(struct round round, const struct vxc_discovery_response *candidate)
+static uint32_t position_in_discover_list(struct round_results round,
+                                          const struct vxc_discovery_response *candidate)
 {
     uint32_t position = UINT32_MAX;
 
@@ -316,21 +324,22 @@ static uint32_t position_of(struct round round, const struct vxc_discovery_respo
 /* Picks the `expect` candidates that come first in --discover. Returns false if no prefix of the
  * list yields exactly that many, or if a later candidate is in one of their sites, which makes the
  * choice ambiguous. */
-static bool pick_first(const struct vxc_formation *f, struct round round, const struct view *view,
-                       struct view *first)
+static bool pick_first_listed_candidates(const struct vxc_formation *f, struct round_results round,
+                                         const struct candidate_list *view,
+                                         struct candidate_list *first)
 {
     first->count = 0;
     for (uint32_t position = 0;
          first->count < f->expect && position < VXC_CONFIGURATION_MEMBERS_MAX; position++) {
         for (uint32_t i = 0; i < view->count; i++) {
-            if (position_of(round, view->list[i]) == position) {
+            if (position_in_discover_list(round, view->list[i]) == position) {
                 first->list[first->count++] = view->list[i];
             }
         }
     }
     for (uint32_t i = 0; first->count == f->expect && i < view->count; i++) {
-        const bool is_rest =
-            position_of(round, view->list[i]) > position_of(round, first->list[first->count - 1]);
+        const bool is_rest = position_in_discover_list(round, view->list[i]) >
+                             position_in_discover_list(round, first->list[first->count - 1]);
 
         for (uint32_t j = 0; is_rest && j < first->count; j++) {
             if (strcmp(view->list[i]->site, first->list[j]->site) == 0) {
@@ -343,9 +352,10 @@ static bool pick_first(const struct vxc_formation *f, struct round round, const 
 
 /* Reduces `view` to the founders, or sets the wait reason. All candidates must choose the same
  * founders; otherwise each site could found its own cluster. */
-static bool choose_founders(struct vxc_formation *f, struct round round, struct view *view)
+static bool choose_founders(struct vxc_formation *f, struct round_results round,
+                            struct candidate_list *view)
 {
-    struct view first;
+    struct candidate_list first;
     bool is_founder = false;
 
     f->choice = 0;
@@ -353,8 +363,8 @@ static bool choose_founders(struct vxc_formation *f, struct round round, struct 
         return true;
     }
     if (view->count < f->expect || view->count > VXC_CONFIGURATION_MEMBERS_MAX ||
-        !pick_first(f, round, view, &first)) {
-        (void)wait_for(
+        !pick_first_listed_candidates(f, round, view, &first)) {
+        (void)set_wait_reason(
             f, "--discover leads to %" PRIu32 " empty nodes, but --expect is %" PRIu32 ": %s",
             view->count, f->expect,
             view->count < f->expect ? "start the others"
@@ -368,70 +378,77 @@ static bool choose_founders(struct vxc_formation *f, struct round round, struct 
     }
     for (uint32_t i = 0; i < view->count; i++) {
         if (view->list[i]->choice != f->choice && !VXC_PLANTED(discovery_choice_is_local)) {
-            (void)wait_for(f,
-                           "the node at %.100s has not chosen the same founders: if that lasts, "
-                           "give all nodes the same --discover, in the same order",
-                           view->list[i]->address);
+            (void)set_wait_reason(
+                f,
+                "the node at %.100s has not chosen the same founders: if that lasts, "
+                "give all nodes the same --discover, in the same order",
+                view->list[i]->address);
             return false;
         }
     }
     if (!is_founder) {
-        (void)wait_for(f,
-                       "the first %" PRIu32 " nodes of --discover have not created the cluster "
-                       "yet; their logs have the reason",
-                       f->expect);
+        (void)set_wait_reason(f,
+                              "the first %" PRIu32
+                              " nodes of --discover have not created the cluster "
+                              "yet; their logs have the reason",
+                              f->expect);
     }
     *view = first;
     return is_founder;
 }
 
 /* Whether the round shows only candidates, this one among them; if not, sets the reason. */
-static bool is_complete(struct vxc_formation *f, struct round round, const struct view *view)
+static bool all_results_are_candidates(struct vxc_formation *f, struct round_results round,
+                                       const struct candidate_list *view)
 {
     for (size_t i = 0; i < round.count; i++) {
-        const struct vxc_discovery_answer *a = &round.answers[i];
+        const struct vxc_discovery_query_result *a = &round.answers[i];
 
         if (a->error.code != 0 && !VXC_PLANTED(discovery_ignores_unreachable)) {
-            (void)wait_for(f,
-                           "found %" PRIu32 " of %" PRIu32
-                           " nodes; %.100s: %.250s; start all listed "
-                           "nodes, or to join a running cluster, add its members to --discover",
-                           view->count, f->expect, a->address, a->error.text);
+            (void)set_wait_reason(
+                f,
+                "found %" PRIu32 " of %" PRIu32 " nodes; %.100s: %.250s; start all listed "
+                "nodes, or to join a running cluster, add its members to --discover",
+                view->count, f->expect, a->address, a->error.text);
             return false;
         }
         if (a->error.code == 0 && a->response.node_id != 0) {
-            (void)wait_for(f,
-                           "node %" PRIu64 " at %.100s was started with --initial-cluster or "
-                           "--join, and has no cluster yet",
-                           a->response.node_id, a->address);
+            (void)set_wait_reason(f,
+                                  "node %" PRIu64
+                                  " at %.100s was started with --initial-cluster or "
+                                  "--join, and has no cluster yet",
+                                  a->response.node_id, a->address);
             return false;
         }
         if (a->error.code == 0 && a->response.expect != f->expect) {
-            (void)wait_for(f,
-                           "the node at %.100s has --expect %" PRIu32 ", but this node has %" PRIu32
-                           ": use the same value on all nodes",
-                           a->address, a->response.expect, f->expect);
+            (void)set_wait_reason(f,
+                                  "the node at %.100s has --expect %" PRIu32
+                                  ", but this node has %" PRIu32
+                                  ": use the same value on all nodes",
+                                  a->address, a->response.expect, f->expect);
             return false;
         }
     }
     if (find_candidate(round, f->record.incarnation) == NULL) {
-        (void)wait_for(f,
-                       "no cluster exists yet, and no address of --discover leads to this node, so "
-                       "it is not a founder; if it should be, check --discover, --host and --port");
+        (void)set_wait_reason(
+            f, "no cluster exists yet, and no address of --discover leads to this node, so "
+               "it is not a founder; if it should be, check --discover, --host and --port");
         return false;
     }
     return true;
 }
 
 /* Whether every founder has a distinct address; if not, sets the reason. */
-static bool has_addresses(struct vxc_formation *f, struct round round, const struct view *view)
+static bool founders_have_distinct_addresses(struct vxc_formation *f, struct round_results round,
+                                             const struct candidate_list *view)
 {
     for (size_t i = 0; i < round.count; i++) {
         if (response_at(round, i) != NULL && response_at(round, i)->address[0] == '\0') {
-            (void)wait_for(f,
-                           "the founder at %.100s has not found its own address: if that lasts, "
-                           "set its --advertise",
-                           round.answers[i].address);
+            (void)set_wait_reason(
+                f,
+                "the founder at %.100s has not found its own address: if that lasts, "
+                "set its --advertise",
+                round.answers[i].address);
             return false;
         }
     }
@@ -440,8 +457,8 @@ static bool has_addresses(struct vxc_formation *f, struct round round, const str
 
         for (uint32_t j = 0; j < i; j++) {
             if (vxc_address_is_same(address, view->list[j]->address)) {
-                (void)wait_for(f, "two nodes advertise %.100s: give each its own --advertise",
-                               address);
+                (void)set_wait_reason(
+                    f, "two nodes advertise %.100s: give each its own --advertise", address);
                 return false;
             }
         }
@@ -449,21 +466,23 @@ static bool has_addresses(struct vxc_formation *f, struct round round, const str
     return true;
 }
 
-static enum vxc_formation_step consider_founding(struct vxc_formation *f, struct round round)
+static enum vxc_formation_step consider_founding(struct vxc_formation *f,
+                                                 struct round_results round)
 {
     struct vxc_founders founders = {0};
-    struct view view;
+    struct candidate_list view;
     bool others_differ = false;
 
     collect_candidates(round, &view);
-    if (!is_complete(f, round, &view) || !choose_founders(f, round, &view) ||
-        !has_addresses(f, round, &view)) {
+    if (!all_results_are_candidates(f, round, &view) || !choose_founders(f, round, &view) ||
+        !founders_have_distinct_addresses(f, round, &view)) {
         return VXC_FORMATION_WAIT;
     }
     if (f->is_listening) {
-        return wait_for(f, "checking that no existing cluster contacts this node");
+        return set_wait_reason(f, "checking that no existing cluster contacts this node");
     }
-    qsort((void *)view.list, view.count, sizeof(const struct vxc_discovery_response *), by_address);
+    qsort((void *)view.list, view.count, sizeof(const struct vxc_discovery_response *),
+          compare_by_address);
     for (; founders.count < view.count; founders.count++) {
         const struct vxc_discovery_response *r = view.list[founders.count];
 
@@ -475,14 +494,15 @@ static enum vxc_formation_step consider_founding(struct vxc_formation *f, struct
         if (theirs->count > 0 && !is_same_list(theirs, &founders)) {
             if (own_id_in(f, theirs) != 0) {
                 /* a new attempt number invalidates that list, so its author can choose again */
-                return begin_next_attempt(f);
+                return restart_founding_attempt(f);
             }
             others_differ = true;
         }
     }
     /* This node is missing from the list if its own answer is from an earlier attempt. */
     if (others_differ || own_id_in(f, &founders) == 0) {
-        return wait_for(f, "another node has agreed to different founders; its log has the reason");
+        return set_wait_reason(
+            f, "another node has agreed to different founders; its log has the reason");
     }
     f->record.promised = founders;
     f->record.addresses.count = view.count;
@@ -490,18 +510,18 @@ static enum vxc_formation_step consider_founding(struct vxc_formation *f, struct
         f->record.addresses.members[i].id = i + 1;
         memcpy(f->record.addresses.members[i].address, view.list[i]->address, VXC_ADDRESS_TEXT_MAX);
     }
-    (void)wait_for(f, "waiting for the other founders to agree");
+    (void)set_wait_reason(f, "waiting for the other founders to agree");
     return VXC_FORMATION_SAVE;
 }
 
 /* ---- a round ---- */
 
-static bool promised_cluster_exists(const struct vxc_formation *f, struct round round)
+static bool agreed_cluster_is_running(const struct vxc_formation *f, struct round_results round)
 {
     for (size_t i = 0; i < round.count; i++) {
         const struct vxc_discovery_response *r = response_at(round, i);
 
-        if (r != NULL && r->has_cluster_id && is_promised_cluster(f, r->cluster_id)) {
+        if (r != NULL && r->has_cluster_id && is_id_of_agreed_cluster(f, r->cluster_id)) {
             return f->pinned_id == NULL || is_same_id(f->pinned_id, r->cluster_id);
         }
     }
@@ -509,20 +529,21 @@ static bool promised_cluster_exists(const struct vxc_formation *f, struct round 
 }
 
 enum vxc_formation_step vxc_formation_decide(struct vxc_formation *f,
-                                             const struct vxc_discovery_answer *answers,
+                                             const struct vxc_discovery_query_result *answers,
                                              size_t count)
 {
-    const struct round round = {answers, count};
-    const struct vxc_discovery_answer *other;
-    const struct vxc_discovery_answer *member = find_member(f, round, &other);
+    const struct round_results round = {answers, count};
+    const struct vxc_discovery_query_result *other;
+    const struct vxc_discovery_query_result *member =
+        find_existing_cluster_member(f, round, &other);
     const bool has_requested = f->wants_cluster;
     char id[VXC_CLUSTER_ID_TEXT_SIZE];
 
     f->wants_cluster = false;
-    if (has_copies(f, round)) {
+    if (has_duplicate_data_directories(f, round)) {
         return VXC_FORMATION_WAIT;
     }
-    if (promised_cluster_exists(f, round)) {
+    if (agreed_cluster_is_running(f, round)) {
         return become_founder(f);
     }
     if (member != NULL) {
@@ -531,7 +552,7 @@ enum vxc_formation_step vxc_formation_decide(struct vxc_formation *f,
         if (other == NULL || f->pinned_id != NULL) {
             return join(f, member, has_requested);
         }
-        return wait_for(
+        return set_wait_reason(
             f,
             "the nodes at %.100s and %.100s belong to different clusters: stop the "
             "wrong one (docs/operators/recovery.md, Split brain), or choose with --cluster-id",
@@ -539,25 +560,29 @@ enum vxc_formation_step vxc_formation_decide(struct vxc_formation *f,
     }
     if (f->pinned_id != NULL) {
         vxc_cluster_id_text(f->pinned_id, id);
-        return wait_for(f,
-                        "no member of cluster %s responds%s, and --cluster-id prevents creating a "
-                        "new cluster",
-                        id, other != NULL ? " (only another cluster does)" : "");
+        return set_wait_reason(
+            f,
+            "no member of cluster %s responds%s, and --cluster-id prevents creating a "
+            "new cluster",
+            id, other != NULL ? " (only another cluster does)" : "");
     }
     if (f->has_seen_cluster && !VXC_PLANTED(discovery_forgets_cluster)) {
         vxc_cluster_id_text(f->seen_id, id);
-        return wait_for(f,
-                        "the members of cluster %s no longer respond: start them, or restart this "
-                        "node if that cluster was deleted on purpose",
-                        id);
+        return set_wait_reason(
+            f,
+            "the members of cluster %s no longer respond: start them, or restart this "
+            "node if that cluster was deleted on purpose",
+            id);
     }
     if (f->contact.node_id != 0) {
-        return wait_for(f,
-                        "member %" PRIu64 " of an existing cluster has contacted this node, which "
-                        "cannot reach it (%.100s): add the running members to --discover, or "
-                        "if that cluster is obsolete, stop it and restart this node",
-                        f->contact.node_id,
-                        f->contact.address[0] != '\0' ? f->contact.address : "address unknown");
+        return set_wait_reason(
+            f,
+            "member %" PRIu64 " of an existing cluster has contacted this node, which "
+            "cannot reach it (%.100s): add the running members to --discover, or "
+            "if that cluster is obsolete, stop it and restart this node",
+            f->contact.node_id,
+            f->contact.address[0] != '\0' ? f->contact.address : "address unknown");
     }
-    return f->record.promised.count > 0 ? await_promises(f, round) : consider_founding(f, round);
+    return f->record.promised.count > 0 ? await_founders_agreement(f, round)
+                                        : consider_founding(f, round);
 }

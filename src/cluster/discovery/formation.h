@@ -1,7 +1,7 @@
 /* How a candidate (exchange.h) becomes a member: the decisions of --discover. No I/O and no clock.
  *
  * The owner queries every address of --discover in rounds, passes the answers of each round to
- * vxc_formation_decide(), and responds to other nodes with vxc_formation_respond().
+ * vxc_formation_decide(), and responds to other nodes with vxc_formation_fill_response().
  *
  * Joining. If any answer comes from a cluster, the candidate never founds one. It asks the primary
  * for an id (enrollment.h) and waits until it has one. An authenticated request from a member has
@@ -30,9 +30,10 @@
 struct vxc_formation_record {
     uint64_t incarnation;
     uint64_t attempt;
-    struct vxc_founders promised;      /* count 0 = none */
-    struct vxc_cluster_spec addresses; /* the ids and addresses of the founders in `promised` */
-    uint64_t node_id;                  /* the outcome; 0 = none yet */
+    struct vxc_founders promised; /* count 0 = none */
+    struct vxc_cluster_address_list
+        addresses;    /* the ids and addresses of the founders in `promised` */
+    uint64_t node_id; /* the outcome; 0 = none yet */
     uint8_t cluster_id[VXC_CLUSTER_ID_SIZE];
 };
 
@@ -67,17 +68,17 @@ enum vxc_formation_step {
     VXC_FORMATION_DONE,
 };
 
-void vxc_formation_request(const struct vxc_formation *formation,
-                           struct vxc_discovery_request *request);
+void vxc_formation_fill_request(const struct vxc_formation *formation,
+                                struct vxc_discovery_request *request);
 /* Records a request that this candidate has received. */
 void vxc_formation_on_request(struct vxc_formation *formation,
                               const struct vxc_discovery_request *request);
-void vxc_formation_respond(const struct vxc_formation *formation,
-                           struct vxc_discovery_response *response);
+void vxc_formation_fill_response(const struct vxc_formation *formation,
+                                 struct vxc_discovery_response *response);
 /* `answers` has one element for each address that was queried and each name that did not
  * resolve. */
 enum vxc_formation_step vxc_formation_decide(struct vxc_formation *formation,
-                                             const struct vxc_discovery_answer *answers,
+                                             const struct vxc_discovery_query_result *answers,
                                              size_t count);
 
 /* The id of the cluster that these founders create. */

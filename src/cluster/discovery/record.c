@@ -26,7 +26,7 @@ void vxc_founders_cluster_id(const struct vxc_founders *founders, uint8_t id[VXC
     uint8_t digest[SHA256_DIGEST_LENGTH];
     const bool hashed = SHA256(bytes, write_founders(founders, bytes), digest) != NULL;
 
-    vxc_need_memory(hashed, "the cluster id");
+    vxc_exit_unless_allocated(hashed, "the cluster id");
     memcpy(id, digest, VXC_CLUSTER_ID_SIZE);
 }
 
@@ -85,7 +85,7 @@ static bool read_address(struct vxc_reader *reader, char address[VXC_ADDRESS_TEX
 
 /* The agreed founder list must contain this node in its current attempt, at the position of its
  * id. */
-static bool is_consistent(const struct vxc_formation_record *record)
+static bool is_formation_record_consistent(const struct vxc_formation_record *record)
 {
     for (uint32_t i = 0; i < record->promised.count; i++) {
         if (record->promised.list[i].incarnation == record->incarnation) {
@@ -116,7 +116,8 @@ static bool read_record(struct vxc_reader *reader, struct vxc_formation_record *
             return false;
         }
     }
-    return vxc_reader_at_end(reader) && record->incarnation != 0 && is_consistent(record);
+    return vxc_reader_at_end(reader) && record->incarnation != 0 &&
+           is_formation_record_consistent(record);
 }
 
 int vxc_formation_record_decode(struct vxc_slice bytes, struct vxc_formation_record *record)

@@ -85,7 +85,7 @@ static bool on_progress(void *data, enum vxc_snapshot_step step, uint64_t done, 
 
 /* Rejects a snapshot from a member of this site that may contain entries that a failover has
  * discarded. */
-static int check_term(const struct vxc_fetch *f, uint64_t term, struct vxc_error *err)
+static int check_snapshot_term(const struct vxc_fetch *f, uint64_t term, struct vxc_error *err)
 {
     if (f->site_term != 0 && (term < f->site_term || !vxc_terms_share_epoch(term, f->site_term))) {
         return vxc_error_set(err, VXC_ENOTFOUND,
@@ -110,7 +110,7 @@ static int check_header(void *data, const struct vxc_snapshot_metadata *info, st
                              " or later is required",
                              info->applied_index, f->index);
     }
-    return check_term(f, info->applied_term, err);
+    return check_snapshot_term(f, info->applied_term, err);
 }
 
 static void *run_unpacker(void *data)
@@ -184,7 +184,7 @@ void vxc_fetch_end(struct vxc_fetch *f)
     stop_unpacker(f);
     /* Keep an interrupted transfer from the primary, which may still resume. */
     if (f->site_term == 0 || f->leftovers_due_ms == 0) {
-        vxc_unpacker_remove(f->directory);
+        vxc_unpacker_remove_files(f->directory);
     }
     f->state = VXC_FETCH_NONE;
     f->peer = 0;
@@ -196,9 +196,9 @@ void vxc_fetch_free(struct vxc_fetch *f)
         return;
     }
     stop_unpacker(f);
-    vxc_unpacker_load(&f->unpacker);
+    vxc_unpacker_load_resume_position(&f->unpacker);
     if (f->state != VXC_FETCH_NONE && f->unpacker.position.offset == 0) {
-        vxc_unpacker_remove(f->directory);
+        vxc_unpacker_remove_files(f->directory);
     }
     vxc_free(f->directory);
     vxc_free(f);
@@ -224,7 +224,7 @@ static void fail(struct vxc_fetch *f)
 /* ---- requests ---- */
 
 /* Requests a snapshot. The peer resumes `snapshot_id` at `offset` if it can. */
-static void send_want(struct vxc_fetch *f, uint64_t snapshot_id, uint64_t offset)
+static void send_snapshot_request(struct vxc_fetch *f, uint64_t snapshot_id, uint64_t offset)
 {
     struct vxc_message m = {.kind = VXC_KIND_PEER_IMAGE_WANT};
 
@@ -238,8 +238,8 @@ static void request_snapshot(struct vxc_fetch *f)
 {
     stop_unpacker(f);
     f->state = VXC_FETCH_REQUESTING;
-    vxc_unpacker_load(&f->unpacker);
-    send_want(f, f->unpacker.position.snapshot_id, f->unpacker.position.offset);
+    vxc_unpacker_load_resume_position(&f->unpacker);
+    send_snapshot_request(f, f->unpacker.position.snapshot_id, f->unpacker.position.offset);
 }
 
 /* Requests more pieces, up to one buffer size beyond what the unpacker has stored, so that they fit
@@ -323,7 +323,7 @@ static void on_snapshot(struct vxc_fetch *f, const struct vxc_msg_peer_image *sn
     f->file_bytes = snapshot->file_bytes;
     f->state_bytes = snapshot->state_bytes;
     f->requested_end = f->resumed_at = position->offset;
-    if (check_term(f, snapshot->index_term, &f->err) != 0 || start_unpacker(f) != 0) {
+    if (check_snapshot_term(f, snapshot->index_term, &f->err) != 0 || start_unpacker(f) != 0) {
         fail(f);
         return;
     }
@@ -408,7 +408,7 @@ void vxc_fetch_on_message(struct vxc_fetch *f, uint64_t peer, const struct vxc_m
 
 /* ---- turns ---- */
 
-static bool note_corrupt_chunk(struct vxc_fetch *f)
+static bool log_corrupt_chunk_and_allow_retry(struct vxc_fetch *f)
 {
     const uint64_t offset = f->unpacker.position.offset;
 
@@ -430,9 +430,9 @@ static void on_unpacker_finished(struct vxc_fetch *f)
 
     stop_unpacker(f);
     if (r->is_position_lost) {
-        vxc_unpacker_remove(f->directory);
+        vxc_unpacker_remove_files(f->directory);
     }
-    if (r->is_position_lost || (r->is_stream_corrupt && note_corrupt_chunk(f))) {
+    if (r->is_position_lost || (r->is_stream_corrupt && log_corrupt_chunk_and_allow_retry(f))) {
         f->response_ms = f->progress_ms = now_ms(f);
         request_snapshot(f);
     } else if (f->thread_err.code != 0) {
@@ -460,8 +460,8 @@ static void check_timeouts(struct vxc_fetch *f)
         f->response_ms = now; /* no request is in flight, so the peer's silence does not count */
         request_pieces(f);
         if (f->is_backlogged && now - f->requested_ms >= VXC_PEER_SNAPSHOT_RETRY_MS) {
-            send_want(f, f->snapshot_id,
-                      f->requested_end); /* so that the peer does not drop it as idle */
+            send_snapshot_request(f, f->snapshot_id,
+                                  f->requested_end); /* so that the peer does not drop it as idle */
         }
     } else if (f->state == VXC_FETCH_RECEIVING && f->options.is_receiving != NULL &&
                f->options.is_receiving(f->options.data, f->peer)) {
@@ -489,7 +489,7 @@ static void check_timeouts(struct vxc_fetch *f)
 }
 
 /* Removes the unused files of a previous run when they expire. Returns the ms until then. */
-static uint64_t expire_leftovers(struct vxc_fetch *f)
+static uint64_t remove_expired_partial_download(struct vxc_fetch *f)
 {
     if (f->leftovers_due_ms == 0) {
         return UINT64_MAX;
@@ -498,7 +498,7 @@ static uint64_t expire_leftovers(struct vxc_fetch *f)
         return f->leftovers_due_ms - now_ms(f);
     }
     f->leftovers_due_ms = 0;
-    vxc_unpacker_remove(f->directory);
+    vxc_unpacker_remove_files(f->directory);
     return UINT64_MAX;
 }
 
@@ -510,7 +510,7 @@ uint64_t vxc_fetch_turn(struct vxc_fetch *f)
     }
     switch (f->state) {
     case VXC_FETCH_NONE:
-        return expire_leftovers(f);
+        return remove_expired_partial_download(f);
     case VXC_FETCH_REQUESTING:
     case VXC_FETCH_RECEIVING:
         check_timeouts(f);
@@ -559,7 +559,7 @@ uint64_t vxc_fetch_state_bytes(const struct vxc_fetch *fetch)
     return fetch->state_bytes;
 }
 
-uint64_t vxc_fetch_activity(const struct vxc_fetch *fetch)
+uint64_t vxc_fetch_progress_counter(const struct vxc_fetch *fetch)
 {
     return fetch->activity;
 }

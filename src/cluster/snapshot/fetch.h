@@ -2,7 +2,8 @@
  *
  * The loop sends peer_image_want until the peer responds with a snapshot id, and then requests a
  * few pieces at a time. They pass through a spool to a thread, which unpacks and verifies the state
- * (storage/snapshot/unpacker.h). When the fetch is ready, vxc_install_plan() can use that state.
+ * (storage/snapshot/unpacker.h). When the fetch is ready, vxc_install_write_intent() can use that
+ * state.
  *
  * After a lost connection, a corrupt chunk or a restart of this node, the fetch continues if the
  * peer still has the rest of the snapshot, and otherwise starts again. Files left by a previous run
@@ -81,7 +82,7 @@ void vxc_fetch_progress(const struct vxc_fetch *fetch, uint64_t *done, uint64_t 
 /* The size of the state in the last snapshot that a peer has offered; 0 = unknown. */
 uint64_t vxc_fetch_state_bytes(const struct vxc_fetch *fetch);
 /* A number that changes while the fetch makes progress, for members that wait for it. */
-uint64_t vxc_fetch_activity(const struct vxc_fetch *fetch);
+uint64_t vxc_fetch_progress_counter(const struct vxc_fetch *fetch);
 /* The snapshot's metadata; only in state READY. */
 const struct vxc_snapshot_metadata *vxc_fetch_metadata(const struct vxc_fetch *fetch);
 /* The reason for state FAILED. */

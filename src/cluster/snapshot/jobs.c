@@ -23,7 +23,7 @@ enum {
     "the writes since the start of the snapshot have filled the data disk; free disk space on "    \
     "the node, or retry under a lighter load"
 
-enum state {
+enum job_state {
     QUEUED,
     COMMITTING,
     WRITING,
@@ -32,13 +32,13 @@ enum state {
     DROPPED, /* freed once its thread has exited */
 };
 
-struct job {
-    struct job *next;
+struct snapshot_job {
+    struct snapshot_job *next;
     struct vxc_snapshot_jobs *jobs;
     struct vxc_snapshot_job_request request; /* its `path` points to `target` */
     char *target;
     uint64_t id;
-    enum state state;
+    enum job_state state;
     uint64_t index; /* the snapshot must include this entry */
     uint64_t began_ms, ready_ms;
     uint64_t requested_ms, read_ms; /* the owner's last request, and its last read */
@@ -67,7 +67,7 @@ struct vxc_snapshot_jobs {
     struct vxc_fsm *fsm;
     struct vxc_store *store;
     uint64_t last_id;
-    struct job *first; /* list in request order */
+    struct snapshot_job *first; /* list in request order */
 };
 
 static uint64_t now_ms(const struct vxc_snapshot_jobs *jobs)
@@ -75,7 +75,7 @@ static uint64_t now_ms(const struct vxc_snapshot_jobs *jobs)
     return vxc_clock_ms(jobs->options.clock);
 }
 
-static void log_event(const struct job *s, enum vxc_logged event)
+static void log_event(const struct snapshot_job *s, enum vxc_logged event)
 {
     const bool is_ready = s->state == READY;
 
@@ -89,7 +89,7 @@ static void log_event(const struct job *s, enum vxc_logged event)
 
 static bool on_progress(void *data, enum vxc_snapshot_step step, uint64_t done, uint64_t total)
 {
-    struct job *s = data;
+    struct snapshot_job *s = data;
 
     atomic_store(&s->done, 0); /* reset first, so that a reader never sees `done` above `total` */
     atomic_store(&s->total, total);
@@ -108,7 +108,7 @@ static int write_to_spool(void *spool, const void *bytes, size_t size, struct vx
  * second, too long for the loop. */
 static void *run_writer(void *data)
 {
-    struct job *s = data;
+    struct snapshot_job *s = data;
     const struct vxc_snapshot_progress progress = {.data = s, .on_progress = on_progress};
     struct vxc_store *store = s->jobs->store;
     struct vxc_error *err = &s->write_err;
@@ -122,7 +122,7 @@ static void *run_writer(void *data)
                                   &s->write, &progress, &s->info, err);
     atomic_store(&s->is_written, true);
     if (s->spool != NULL) {
-        (void)vxc_spool_await(s->spool, UINT64_MAX);
+        (void)vxc_spool_wait_for_offset(s->spool, UINT64_MAX);
         vxc_spool_free(s->spool, &s->throttle.pauses);
     }
     atomic_store(&s->has_exited, true);
@@ -131,7 +131,7 @@ static void *run_writer(void *data)
 
 /* ---- completion and teardown ---- */
 
-static void stop(struct job *s, enum state state)
+static void stop(struct snapshot_job *s, enum job_state state)
 {
     if (s->state == WRITING) {
         vxc_snapshot_throttle_end(&s->throttle);
@@ -142,7 +142,7 @@ static void stop(struct job *s, enum state state)
     s->state = state;
 }
 
-static void join_writer(struct job *s)
+static void join_writer(struct snapshot_job *s)
 {
     if (s->has_thread) {
         vxc_snapshot_throttle_end(&s->throttle);
@@ -152,7 +152,7 @@ static void join_writer(struct job *s)
 }
 
 /* Logs and reports the outcome in s->err. */
-static void finish(struct job *s)
+static void finish(struct snapshot_job *s)
 {
     if (s->err.code != 0) {
         vxc_logger_event(s->jobs->options.logger, VXC_LOGGED_SNAPSHOT_FAILED,
@@ -161,7 +161,7 @@ static void finish(struct job *s)
     } else {
         s->state = READY;
         s->read_ms = s->ready_ms = now_ms(s->jobs);
-        vxc_snapshot_throttle_note_written(&s->throttle);
+        vxc_snapshot_throttle_on_fully_written(&s->throttle);
         log_event(s, s->target != NULL ? VXC_LOGGED_SNAPSHOT_SAVED : VXC_LOGGED_SNAPSHOT_READY);
     }
     if (s->target != NULL) {
@@ -170,13 +170,13 @@ static void finish(struct job *s)
     }
 }
 
-static void fail(struct job *s, int code, const char *text)
+static void fail(struct snapshot_job *s, int code, const char *text)
 {
     (void)vxc_error_set(&s->err, code, "%s", text);
     finish(s);
 }
 
-static void collect_result(struct job *s)
+static void collect_result(struct snapshot_job *s)
 {
     const struct vxc_snapshot_jobs_options *options = &s->jobs->options;
 
@@ -192,10 +192,10 @@ static void collect_result(struct job *s)
     }
 }
 
-static void free_dropped(struct vxc_snapshot_jobs *jobs, bool waits)
+static void free_dropped_jobs(struct vxc_snapshot_jobs *jobs, bool waits)
 {
-    for (struct job **link = &jobs->first; *link != NULL;) {
-        struct job *s = *link;
+    for (struct snapshot_job **link = &jobs->first; *link != NULL;) {
+        struct snapshot_job *s = *link;
 
         if (s->has_thread && (waits || atomic_load(&s->has_exited))) {
             join_writer(s);
@@ -212,7 +212,7 @@ static void free_dropped(struct vxc_snapshot_jobs *jobs, bool waits)
 
 void vxc_snapshot_jobs_cancel_save(struct vxc_snapshot_jobs *jobs)
 {
-    struct job *s = jobs == NULL ? NULL : jobs->first;
+    struct snapshot_job *s = jobs == NULL ? NULL : jobs->first;
 
     while (s != NULL && (s->target == NULL || s->state == DROPPED)) {
         s = s->next;
@@ -226,14 +226,14 @@ void vxc_snapshot_jobs_cancel_save(struct vxc_snapshot_jobs *jobs)
     }
 }
 
-void vxc_snapshot_jobs_attach(struct vxc_snapshot_jobs *jobs, struct vxc_replica *replica,
-                              struct vxc_fsm *fsm, struct vxc_store *store)
+void vxc_snapshot_jobs_set_state(struct vxc_snapshot_jobs *jobs, struct vxc_replica *replica,
+                                 struct vxc_fsm *fsm, struct vxc_store *store)
 {
     vxc_snapshot_jobs_cancel_save(jobs);
-    for (struct job *s = jobs->first; s != NULL; s = s->next) {
+    for (struct snapshot_job *s = jobs->first; s != NULL; s = s->next) {
         stop(s, DROPPED);
     }
-    free_dropped(jobs, true);
+    free_dropped_jobs(jobs, true);
     jobs->replica = replica;
     jobs->fsm = fsm;
     jobs->store = store;
@@ -259,7 +259,7 @@ int vxc_snapshot_jobs_create(const struct vxc_snapshot_jobs_options *options,
 void vxc_snapshot_jobs_free(struct vxc_snapshot_jobs *jobs)
 {
     if (jobs != NULL) {
-        vxc_snapshot_jobs_attach(jobs, NULL, NULL, NULL);
+        vxc_snapshot_jobs_set_state(jobs, NULL, NULL, NULL);
         vxc_snapshot_remove_directory(jobs->directory);
         vxc_free(jobs->directory);
         vxc_free(jobs);
@@ -268,7 +268,7 @@ void vxc_snapshot_jobs_free(struct vxc_snapshot_jobs *jobs)
 
 /* ---- starting a snapshot ---- */
 
-static uint64_t headroom(const struct vxc_snapshot_jobs *jobs)
+static uint64_t disk_headroom_bytes(const struct vxc_snapshot_jobs *jobs)
 {
     struct vxc_replica_status status;
 
@@ -278,14 +278,14 @@ static uint64_t headroom(const struct vxc_snapshot_jobs *jobs)
 
 /* Whether `queued` may start, given the snapshots ahead of it; NULL means a new one that is
  * buffered on disk. If slots or disk space have run out, drops the snapshot of a stalled reader. */
-static bool can_start(struct vxc_snapshot_jobs *jobs, const struct job *queued)
+static bool can_start_job(struct vxc_snapshot_jobs *jobs, const struct snapshot_job *queued)
 {
     const uint64_t now = now_ms(jobs);
-    struct job *idlest = NULL;
+    struct snapshot_job *idlest = NULL;
     uint64_t staged_bytes = 0;
     unsigned count = 0;
 
-    for (struct job *s = jobs->first; s != queued; s = s->next) {
+    for (struct snapshot_job *s = jobs->first; s != queued; s = s->next) {
         collect_result(s);
         if (s->state == FAILED || s->state == DROPPED) {
             continue;
@@ -300,7 +300,8 @@ static bool can_start(struct vxc_snapshot_jobs *jobs, const struct job *queued)
     }
     /* Only streamed snapshots are queued. One that is buffered on disk needs twice its size in free
      * space. */
-    if (count < VXC_SNAPSHOTS_MAX && (queued != NULL || staged_bytes <= headroom(jobs) / 2)) {
+    if (count < VXC_SNAPSHOTS_MAX &&
+        (queued != NULL || staged_bytes <= disk_headroom_bytes(jobs) / 2)) {
         return true;
     }
     if (idlest == NULL || now - idlest->read_ms < VXC_SNAPSHOT_STALLED_MS) {
@@ -311,9 +312,9 @@ static bool can_start(struct vxc_snapshot_jobs *jobs, const struct job *queued)
     return true;
 }
 
-static struct job *find_by_owner(struct vxc_snapshot_jobs *jobs, const void *owner)
+static struct snapshot_job *find_by_owner(struct vxc_snapshot_jobs *jobs, const void *owner)
 {
-    struct job *s = jobs == NULL || owner == NULL ? NULL : jobs->first;
+    struct snapshot_job *s = jobs == NULL || owner == NULL ? NULL : jobs->first;
 
     while (s != NULL && (s->state == DROPPED || s->request.owner != owner)) {
         s = s->next;
@@ -335,7 +336,7 @@ static int check_request(struct vxc_snapshot_jobs *jobs,
         return vxc_error_set(err, VXC_EBUSY, "this node has no state to save yet; retry later");
     }
     if (find_by_owner(jobs, request->owner) != NULL ||
-        (!request->is_streamed && !can_start(jobs, NULL))) {
+        (!request->is_streamed && !can_start_job(jobs, NULL))) {
         vxc_snapshot_jobs_unthrottle(jobs);
         return vxc_error_set(err, VXC_EBUSY, "another snapshot is being saved; retry later");
     }
@@ -347,8 +348,8 @@ int vxc_snapshot_jobs_begin(struct vxc_snapshot_jobs *jobs,
                             struct vxc_error *err)
 {
     const int rv = check_request(jobs, request, err);
-    struct job **link;
-    struct job *s;
+    struct snapshot_job **link;
+    struct snapshot_job *s;
 
     if (rv != 0) {
         return rv;
@@ -374,16 +375,17 @@ int vxc_snapshot_jobs_begin(struct vxc_snapshot_jobs *jobs,
 
 /* ---- turns ---- */
 
-static int create_spool(struct job *s)
+static int create_spool(struct snapshot_job *s)
 {
     s->spool = vxc_spool_create(0);
     if (s->spool == NULL) {
         return vxc_error_set(&s->err, VXC_ENOMEM, "out of memory");
     }
-    return s->request.is_streamed ? 0 : vxc_spool_spill(s->spool, s->jobs->directory, &s->err);
+    return s->request.is_streamed ? 0
+                                  : vxc_spool_spill_to_file(s->spool, s->jobs->directory, &s->err);
 }
 
-static void start_writing(struct job *s)
+static void start_writing(struct snapshot_job *s)
 {
     const struct vxc_snapshot_jobs_options *options = &s->jobs->options;
     int rv = s->target != NULL ? 0 : create_spool(s);
@@ -407,15 +409,15 @@ static void start_writing(struct job *s)
     s->has_thread = true;
     s->state = WRITING;
     s->read_ms = now_ms(s->jobs);
-    s->first_headroom = headroom(s->jobs);
+    s->first_headroom = disk_headroom_bytes(s->jobs);
 }
 
 /* Whether the snapshots that have ended have released their disk space and their commits. */
-static bool are_others_released(struct vxc_snapshot_jobs *jobs)
+static bool have_ended_jobs_exited(struct vxc_snapshot_jobs *jobs)
 {
     bool are_released = true;
 
-    for (struct job *s = jobs->first; s != NULL; s = s->next) {
+    for (struct snapshot_job *s = jobs->first; s != NULL; s = s->next) {
         if (s->has_thread && (s->state == FAILED || s->state == DROPPED)) {
             vxc_snapshot_throttle_end(&s->throttle);
             are_released = false;
@@ -424,12 +426,12 @@ static bool are_others_released(struct vxc_snapshot_jobs *jobs)
     return are_released;
 }
 
-static void await_commit(struct job *s)
+static void start_writing_once_committed(struct snapshot_job *s)
 {
     const int rv = vxc_replica_commit_status(s->jobs->replica, s->index);
 
-    if (rv == 0 && are_others_released(s->jobs) &&
-        !vxc_replica_needs_pinned_pages(s->jobs->replica)) {
+    if (rv == 0 && have_ended_jobs_exited(s->jobs) &&
+        !vxc_replica_must_abort_snapshots(s->jobs->replica)) {
         start_writing(s);
     } else if (rv == VXC_ENOSPC && now_ms(s->jobs) - s->began_ms > SPACE_WAIT_MS) {
         fail(s, rv, "not enough disk space to commit the state for the snapshot");
@@ -438,16 +440,17 @@ static void await_commit(struct job *s)
 
 /* Decides whether to wait, spill or abort, after a streamed snapshot's reader has been behind for
  * another `ms`. */
-static void handle_slow_reader(struct job *s, uint64_t ms, const struct vxc_spool_range *range,
+static void handle_slow_reader(struct snapshot_job *s, uint64_t ms,
+                               const struct vxc_spool_range *range,
                                const struct vxc_store_stats *stats,
                                const struct vxc_store_space *space)
 {
     const uint64_t done = vxc_max_u64(atomic_load(&s->done), 1);
     const uint64_t left = atomic_load(&s->total) - vxc_min_u64(done, atomic_load(&s->total));
-    struct vxc_snapshot_throttle_cost cost = {
+    struct vxc_snapshot_slow_reader_disk_usage cost = {
         .spilled_bytes = range->spilled_bytes,
         .remaining_bytes = (uint64_t)((double)range->end / (double)done * (double)left),
-        .headroom_bytes = headroom(s->jobs),
+        .headroom_bytes = disk_headroom_bytes(s->jobs),
         .reserve_bytes = space->reserve};
     struct vxc_error ignored;
 
@@ -458,13 +461,13 @@ static void handle_slow_reader(struct job *s, uint64_t ms, const struct vxc_spoo
                     s->first_headroom - vxc_min_u64(s->first_headroom, cost.headroom_bytes) +
                         space->reserve - vxc_min_u64(space->reserve, space->preallocated));
     s->behind_ms += ms;
-    switch (vxc_snapshot_throttle_check_reader(&s->throttle, &cost)) {
+    switch (vxc_snapshot_throttle_slow_reader_action(&s->throttle, &cost)) {
     case VXC_SNAPSHOT_THROTTLE_WAIT:
         break;
     case VXC_SNAPSHOT_THROTTLE_SPILL:
         if (!range->is_spilling) {
             /* on failure, keep waiting */
-            (void)vxc_spool_spill(s->spool, s->jobs->directory, &ignored);
+            (void)vxc_spool_spill_to_file(s->spool, s->jobs->directory, &ignored);
         }
         break;
     case VXC_SNAPSHOT_THROTTLE_ABORT:
@@ -475,11 +478,12 @@ static void handle_slow_reader(struct job *s, uint64_t ms, const struct vxc_spoo
     }
 }
 
-static void update_throttle(struct job *s, uint64_t log_bytes)
+static void update_throttle(struct snapshot_job *s, uint64_t log_bytes)
 {
     const struct vxc_snapshot_jobs *jobs = s->jobs;
-    const struct vxc_snapshot_throttle_load load = {
-        vxc_fsm_work(jobs->fsm), vxc_fsm_stalls(jobs->fsm), vxc_fsm_stalled_us(jobs->fsm)};
+    const struct vxc_snapshot_throttle_load load = {vxc_fsm_work_done(jobs->fsm),
+                                                    vxc_fsm_disk_stall_count(jobs->fsm),
+                                                    vxc_fsm_disk_stall_us(jobs->fsm)};
     const uint64_t ms =
         s->throttle.first_file_bytes == 0 ? 0 : now_ms(jobs) - s->throttle.updated_ms;
     struct vxc_store_space space = {.disk_free = UINT64_MAX};
@@ -500,7 +504,7 @@ static void update_throttle(struct job *s, uint64_t log_bytes)
 
 /* Aborts a snapshot whose pinned pages are needed for writes. A save reports its outcome only after
  * its thread has exited, because that may still complete the file. */
-static void yield_space(struct job *s)
+static void abort_job_to_free_space(struct snapshot_job *s)
 {
     if (s->target == NULL) {
         fail(s, VXC_ENOSPC, TEXT_SPACE_NEEDED);
@@ -511,7 +515,7 @@ static void yield_space(struct job *s)
     atomic_store(&s->is_canceled, true);
 }
 
-static void advance_job(struct job *s, uint64_t log_bytes)
+static void advance_job(struct snapshot_job *s, uint64_t log_bytes)
 {
     const uint64_t now = now_ms(s->jobs);
 
@@ -520,18 +524,18 @@ static void advance_job(struct job *s, uint64_t log_bytes)
         log_event(s, VXC_LOGGED_SNAPSHOT_FORGOTTEN);
         stop(s, DROPPED);
     }
-    if (s->state == QUEUED && can_start(s->jobs, s)) {
+    if (s->state == QUEUED && can_start_job(s->jobs, s)) {
         s->state = COMMITTING;
     }
     if (s->state == COMMITTING) {
-        await_commit(s);
+        start_writing_once_committed(s);
     }
     if ((s->state == WRITING || s->state == READY) &&
-        vxc_snapshot_throttle_is_due(&s->throttle, now)) {
+        vxc_snapshot_throttle_needs_update(&s->throttle, now)) {
         update_throttle(s, log_bytes);
     }
-    if (s->state == WRITING && vxc_replica_needs_pinned_pages(s->jobs->replica)) {
-        yield_space(s);
+    if (s->state == WRITING && vxc_replica_must_abort_snapshots(s->jobs->replica)) {
+        abort_job_to_free_space(s);
     }
 }
 
@@ -539,8 +543,8 @@ uint64_t vxc_snapshot_jobs_turn(struct vxc_snapshot_jobs *jobs, uint64_t log_byt
 {
     uint64_t wait_ms = UINT64_MAX;
 
-    free_dropped(jobs, false);
-    for (struct job *s = jobs->first; s != NULL; s = s->next) {
+    free_dropped_jobs(jobs, false);
+    for (struct snapshot_job *s = jobs->first; s != NULL; s = s->next) {
         advance_job(s, log_bytes);
         wait_ms = vxc_min_u64(wait_ms, s->state == COMMITTING ? COMMIT_POLL_MS
                                                               : VXC_SNAPSHOT_THROTTLE_UPDATE_MS);
@@ -553,7 +557,7 @@ uint64_t vxc_snapshot_jobs_turn(struct vxc_snapshot_jobs *jobs, uint64_t log_byt
 
 void vxc_snapshot_jobs_unthrottle(struct vxc_snapshot_jobs *jobs)
 {
-    for (struct job *s = jobs->first; s != NULL && s->state != QUEUED; s = s->next) {
+    for (struct snapshot_job *s = jobs->first; s != NULL && s->state != QUEUED; s = s->next) {
         vxc_snapshot_throttle_end(&s->throttle);
     }
 }
@@ -564,7 +568,7 @@ int vxc_snapshot_jobs_poll(struct vxc_snapshot_jobs *jobs, const void *owner, ui
                            struct vxc_snapshot_job_status *view, struct vxc_error *err)
 {
     struct vxc_spool_range range = {0};
-    struct job *s = find_by_owner(jobs, owner);
+    struct snapshot_job *s = find_by_owner(jobs, owner);
 
     if (s == NULL || s->id != id) {
         (void)vxc_error_set(err, VXC_ENOTFOUND,
@@ -601,7 +605,7 @@ int vxc_snapshot_jobs_read(struct vxc_snapshot_jobs *jobs, const void *owner, ui
                            struct vxc_error *err)
 {
     struct vxc_snapshot_job_status view;
-    struct job *s = find_by_owner(jobs, owner);
+    struct snapshot_job *s = find_by_owner(jobs, owner);
     int rv = vxc_snapshot_jobs_poll(jobs, owner, id, &view, err);
 
     if (rv != 0) {
@@ -632,29 +636,30 @@ int vxc_snapshot_jobs_read(struct vxc_snapshot_jobs *jobs, const void *owner, ui
     return rv;
 }
 
-void vxc_snapshot_jobs_release(struct vxc_snapshot_jobs *jobs, const void *owner, uint64_t offset)
+void vxc_snapshot_jobs_discard_bytes_before(struct vxc_snapshot_jobs *jobs, const void *owner,
+                                            uint64_t offset)
 {
-    const struct job *s = find_by_owner(jobs, owner);
+    const struct snapshot_job *s = find_by_owner(jobs, owner);
 
     if (s != NULL && s->request.is_streamed && (s->state == WRITING || s->state == READY)) {
-        vxc_spool_release(s->spool, offset);
+        vxc_spool_discard_before(s->spool, offset);
     }
 }
 
-bool vxc_snapshot_jobs_end(struct vxc_snapshot_jobs *jobs, const void *owner, uint64_t id)
+bool vxc_snapshot_jobs_drop(struct vxc_snapshot_jobs *jobs, const void *owner, uint64_t id)
 {
-    const struct job *s = find_by_owner(jobs, owner);
+    const struct snapshot_job *s = find_by_owner(jobs, owner);
 
     if (s == NULL || s->id != id) {
         return false;
     }
-    vxc_snapshot_jobs_forget(jobs, owner);
+    vxc_snapshot_jobs_drop_for_owner(jobs, owner);
     return true;
 }
 
-void vxc_snapshot_jobs_forget(struct vxc_snapshot_jobs *jobs, const void *owner)
+void vxc_snapshot_jobs_drop_for_owner(struct vxc_snapshot_jobs *jobs, const void *owner)
 {
-    struct job *s = find_by_owner(jobs, owner);
+    struct snapshot_job *s = find_by_owner(jobs, owner);
 
     if (s != NULL) {
         stop(s, DROPPED);

@@ -50,8 +50,8 @@ void vxc_snapshot_jobs_free(struct vxc_snapshot_jobs *jobs);
 
 /* Switches to a new state. First cancels all snapshots and waits for their threads; a save reports
  * VXC_ECANCELED. The arguments are borrowed, and all NULL while the node has no state. */
-void vxc_snapshot_jobs_attach(struct vxc_snapshot_jobs *jobs, struct vxc_replica *replica,
-                              struct vxc_fsm *fsm, struct vxc_store *store);
+void vxc_snapshot_jobs_set_state(struct vxc_snapshot_jobs *jobs, struct vxc_replica *replica,
+                                 struct vxc_fsm *fsm, struct vxc_store *store);
 
 typedef void (*vxc_snapshot_save_done_cb)(void *data, int code,
                                           const struct vxc_snapshot_metadata *info,
@@ -102,10 +102,11 @@ int vxc_snapshot_jobs_read(struct vxc_snapshot_jobs *jobs, const void *owner, ui
                            uint64_t offset, uint32_t size, struct vxc_buffer *out,
                            struct vxc_error *err);
 /* Discards the bytes before `offset`, if the owner's snapshot is streamed. */
-void vxc_snapshot_jobs_release(struct vxc_snapshot_jobs *jobs, const void *owner, uint64_t offset);
+void vxc_snapshot_jobs_discard_bytes_before(struct vxc_snapshot_jobs *jobs, const void *owner,
+                                            uint64_t offset);
 /* Drops the snapshot. Returns false if the owner has none with this id. */
-bool vxc_snapshot_jobs_end(struct vxc_snapshot_jobs *jobs, const void *owner, uint64_t id);
+bool vxc_snapshot_jobs_drop(struct vxc_snapshot_jobs *jobs, const void *owner, uint64_t id);
 /* Drops the owner's snapshot, if any. */
-void vxc_snapshot_jobs_forget(struct vxc_snapshot_jobs *jobs, const void *owner);
+void vxc_snapshot_jobs_drop_for_owner(struct vxc_snapshot_jobs *jobs, const void *owner);
 
 #endif

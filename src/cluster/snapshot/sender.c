@@ -28,7 +28,7 @@ struct read_request {
 };
 
 /* A peer that needs a snapshot. */
-struct consumer {
+struct receiving_peer {
     uint64_t peer; /* 0 = the slot is free */
     uint64_t active_ms;
     uint64_t held_index; /* the log after this entry is held for it; 0 = none */
@@ -68,7 +68,7 @@ struct vxc_snapshot_sender {
     uint64_t retry_ms;        /* earliest start of a snapshot, after a failure */
     uint64_t remote_retry_ms; /* earliest offer or snapshot for a remote standby */
     uint64_t remote_delay_ms; /* backoff for remote_retry_ms; 0 = the last transfer succeeded */
-    struct consumer consumers[PEERS_MAX];
+    struct receiving_peer consumers[PEERS_MAX];
     uint32_t first; /* the slot that is served first in the next turn */
     struct vxc_buffer piece;
 };
@@ -79,18 +79,18 @@ static uint64_t now_ms(const struct vxc_snapshot_sender *s)
 }
 
 /* The snapshot's id in messages. Never 0, which means none. */
-static uint64_t wire_id(const struct vxc_snapshot_sender *s, const struct consumer *c)
+static uint64_t wire_id(const struct vxc_snapshot_sender *s, const struct receiving_peer *c)
 {
     return (s->wire_id_salt << 16 ^ c->id) | 1ull << 63;
 }
 
-static bool is_remote(const struct vxc_snapshot_sender *s, const struct consumer *c)
+static bool is_remote(const struct vxc_snapshot_sender *s, const struct receiving_peer *c)
 {
     return vxc_replica_is_primary(s->replica) && vxc_replica_is_remote_standby(s->replica, c->peer);
 }
 
-static void send_code(struct vxc_snapshot_sender *s, uint64_t peer, uint64_t snapshot_id,
-                      uint64_t offset, int code)
+static void send_status_code(struct vxc_snapshot_sender *s, uint64_t peer, uint64_t snapshot_id,
+                             uint64_t offset, int code)
 {
     struct vxc_message m = {.kind = VXC_KIND_PEER_IMAGE_BYTES};
 
@@ -104,12 +104,13 @@ static void send_code(struct vxc_snapshot_sender *s, uint64_t peer, uint64_t sna
 
 /* Finds or adds the peer, and records its activity. Returns NULL if there is no state or no free
  * slot. */
-static struct consumer *find_or_add_consumer(struct vxc_snapshot_sender *s, uint64_t peer)
+static struct receiving_peer *find_or_add_receiving_peer(struct vxc_snapshot_sender *s,
+                                                         uint64_t peer)
 {
-    struct consumer *found = NULL;
+    struct receiving_peer *found = NULL;
 
-    for (struct consumer *c = s->consumers; s->replica != NULL && c < s->consumers + PEERS_MAX;
-         c++) {
+    for (struct receiving_peer *c = s->consumers;
+         s->replica != NULL && c < s->consumers + PEERS_MAX; c++) {
         if (c->peer == peer || (c->peer == 0 && found == NULL)) {
             found = c;
         }
@@ -123,10 +124,10 @@ static struct consumer *find_or_add_consumer(struct vxc_snapshot_sender *s, uint
 }
 
 /* The peer receives VXC_ENOTFOUND for its next request. */
-static void drop_snapshot(struct vxc_snapshot_sender *s, struct consumer *c, const char *why)
+static void drop_snapshot(struct vxc_snapshot_sender *s, struct receiving_peer *c, const char *why)
 {
     if (c->id != 0) {
-        vxc_snapshot_jobs_forget(s->snapshots, c);
+        vxc_snapshot_jobs_drop_for_owner(s->snapshots, c);
         vxc_logger_event(s->options.logger, VXC_LOGGED_PEER_IMAGE_DROPPED,
                          "index=%" PRIu64 " why=\"%s\"", c->snapshot_index, why);
     }
@@ -135,14 +136,15 @@ static void drop_snapshot(struct vxc_snapshot_sender *s, struct consumer *c, con
 }
 
 /* Drops the peer's snapshot and releases the log kept for it. */
-static void remove_consumer(struct vxc_snapshot_sender *s, struct consumer *c, const char *why)
+static void remove_receiving_peer(struct vxc_snapshot_sender *s, struct receiving_peer *c,
+                                  const char *why)
 {
     drop_snapshot(s, c, why);
     vxc_buffer_free(&c->configuration);
-    *c = (struct consumer){0};
+    *c = (struct receiving_peer){0};
 }
 
-static void postpone_remote(struct vxc_snapshot_sender *s, const char *why)
+static void back_off_remote_transfers(struct vxc_snapshot_sender *s, const char *why)
 {
     s->remote_delay_ms = vxc_backoff_next(VXC_REMOTE_SNAPSHOT_DELAY_MS_MIN,
                                           VXC_REMOTE_SNAPSHOT_DELAY_MS_MAX, s->remote_delay_ms);
@@ -152,25 +154,27 @@ static void postpone_remote(struct vxc_snapshot_sender *s, const char *why)
 }
 
 /* Gives up a transfer whose failure may repeat, and backs off if the peer is remote. */
-static void abandon(struct vxc_snapshot_sender *s, struct consumer *c, const char *why)
+static void abandon_transfer(struct vxc_snapshot_sender *s, struct receiving_peer *c,
+                             const char *why)
 {
     if (c->is_waiting && c->offer.index == 0) {
-        send_code(s, c->peer, 0, 0, VXC_ENOTFOUND); /* so that it tries another member */
+        send_status_code(s, c->peer, 0, 0, VXC_ENOTFOUND); /* so that it tries another member */
     }
     if (is_remote(s, c) && now_ms(s) >= s->remote_retry_ms) {
-        postpone_remote(s, why);
+        back_off_remote_transfers(s, why);
     }
     s->has_failed = true;
-    remove_consumer(s, c, why);
+    remove_receiving_peer(s, c, why);
 }
 
-static bool is_postponed(struct vxc_snapshot_sender *s, const struct consumer *c)
+static bool is_remote_transfer_postponed(struct vxc_snapshot_sender *s,
+                                         const struct receiving_peer *c)
 {
     if (!is_remote(s, c)) {
         return false;
     }
     if (now_ms(s) >= s->remote_retry_ms && vxc_replica_is_low_on_space(s->replica)) {
-        postpone_remote(s, TEXT_LOW_ON_SPACE);
+        back_off_remote_transfers(s, TEXT_LOW_ON_SPACE);
     }
     return now_ms(s) < s->remote_retry_ms;
 }
@@ -193,7 +197,8 @@ static uint64_t match_index(const struct vxc_snapshot_sender *s, uint64_t peer)
 
 /* The limit on the log kept for one peer. On a full disk it is small, because deletes need the
  * segments. */
-static uint64_t held_bytes_max(const struct vxc_snapshot_sender *s, const struct consumer *c)
+static uint64_t retained_log_bytes_max(const struct vxc_snapshot_sender *s,
+                                       const struct receiving_peer *c)
 {
     struct vxc_log_stats log;
 
@@ -211,7 +216,7 @@ static uint64_t held_bytes_max(const struct vxc_snapshot_sender *s, const struct
 /* Returns whether the log kept for the peer can be released. Installing the snapshot is not enough:
  * if the later entries were compacted before the peer received them, it would need another one. It
  * is enough for a remote standby, which has log retention, and when disk space is low. */
-static bool track_replay(struct vxc_snapshot_sender *s, struct consumer *c)
+static bool has_caught_up_after_snapshot(struct vxc_snapshot_sender *s, struct receiving_peer *c)
 {
     const uint64_t match = match_index(s, c->peer);
     const bool has_advanced = match != c->match_index;
@@ -236,31 +241,34 @@ static bool track_replay(struct vxc_snapshot_sender *s, struct consumer *c)
            vxc_log_bytes_after(s->log, match) <= REPLAY_BYTES_MAX;
 }
 
-static void check_consumer(struct vxc_snapshot_sender *s, struct consumer *c)
+static void end_transfer_if_done_or_failed(struct vxc_snapshot_sender *s, struct receiving_peer *c)
 {
-    if (track_replay(s, c)) {
+    if (has_caught_up_after_snapshot(s, c)) {
         s->remote_delay_ms = is_remote(s, c) ? 0 : s->remote_delay_ms;
         s->has_failed = false;
-        remove_consumer(s, c, "the peer has caught up");
+        remove_receiving_peer(s, c, "the peer has caught up");
     } else if (now_ms(s) - c->active_ms > VXC_SNAPSHOT_IDLE_MS) {
-        remove_consumer(s, c, "no peer needs the snapshot");
+        remove_receiving_peer(s, c, "no peer needs the snapshot");
     } else if (c->held_index == 0) {
         return;
-    } else if (vxc_log_bytes_after(s->log, c->held_index) > held_bytes_max(s, c)) {
-        abandon(s, c, "too much Raft log has accumulated since the snapshot");
+    } else if (vxc_log_bytes_after(s->log, c->held_index) > retained_log_bytes_max(s, c)) {
+        abandon_transfer(s, c, "too much Raft log has accumulated since the snapshot");
     } else if (c->held_index < vxc_replica_base_index(s->replica)) {
-        abandon(s, c, "the Raft log was truncated past the snapshot, because the disk is full");
+        abandon_transfer(s, c,
+                         "the Raft log was truncated past the snapshot, because the disk is full");
     } else if (vxc_replica_is_low_on_space(s->replica) && is_remote(s, c)) {
-        abandon(s, c, TEXT_LOW_ON_SPACE);
+        abandon_transfer(s, c, TEXT_LOW_ON_SPACE);
     }
 }
 
 /* Whether to stop throttling, which must neither prolong a loss of redundancy nor make a transfer
  * fail. */
-static bool is_urgent(const struct vxc_snapshot_sender *s, const struct consumer *c)
+static bool must_send_unthrottled(const struct vxc_snapshot_sender *s,
+                                  const struct receiving_peer *c)
 {
     return is_remote(s, c) || !vxc_replica_member_is_redundant(s->replica, c->peer) ||
-           s->has_failed || vxc_log_bytes_after(s->log, c->held_index) > held_bytes_max(s, c) / 4 ||
+           s->has_failed ||
+           vxc_log_bytes_after(s->log, c->held_index) > retained_log_bytes_max(s, c) / 4 ||
            vxc_replica_is_low_on_space(s->replica);
 }
 
@@ -268,13 +276,13 @@ static bool is_urgent(const struct vxc_snapshot_sender *s, const struct consumer
 
 /* Offers the last commit to the peer's engine. The snapshot is made only when the peer requests it,
  * possibly from another member, and ends at that commit or later. */
-static void offer(struct vxc_snapshot_sender *s, struct consumer *c)
+static void offer_snapshot_to_peer(struct vxc_snapshot_sender *s, struct receiving_peer *c)
 {
     const struct vxc_store_meta *meta = vxc_store_meta(s->store);
 
     if (c->offer.index == 0 || c->offer.index < vxc_replica_base_index(s->replica)) {
         vxc_buffer_clear(&c->configuration);
-        if (meta->configuration.size == 0 || is_postponed(s, c) ||
+        if (meta->configuration.size == 0 || is_remote_transfer_postponed(s, c) ||
             vxc_buffer_append(&c->configuration, meta->configuration.data,
                               meta->configuration.size) != 0) {
             return;
@@ -292,7 +300,7 @@ static void offer(struct vxc_snapshot_sender *s, struct consumer *c)
 
 /* ---- the snapshot ---- */
 
-static void begin_snapshot(struct vxc_snapshot_sender *s, struct consumer *c)
+static void begin_snapshot(struct vxc_snapshot_sender *s, struct receiving_peer *c)
 {
     const struct vxc_snapshot_job_request request = {
         .owner = c, .compression = VXC_SNAPSHOT_CODEC_LZ4, .is_streamed = c->want.stream};
@@ -300,9 +308,9 @@ static void begin_snapshot(struct vxc_snapshot_sender *s, struct consumer *c)
     struct vxc_error err = {0};
 
     if (c->want.index > applied) {
-        send_code(s, c->peer, 0, 0, VXC_ENOTFOUND); /* another member may be further ahead */
+        send_status_code(s, c->peer, 0, 0, VXC_ENOTFOUND); /* another member may be further ahead */
         c->is_waiting = false;
-    } else if (now_ms(s) >= s->retry_ms && !is_postponed(s, c) &&
+    } else if (now_ms(s) >= s->retry_ms && !is_remote_transfer_postponed(s, c) &&
                vxc_snapshot_jobs_begin(s->snapshots, &request, &c->id, &err) == 0) {
         c->is_streamed = request.is_streamed;
         c->state_bytes = vxc_store_size(s->store);
@@ -310,7 +318,7 @@ static void begin_snapshot(struct vxc_snapshot_sender *s, struct consumer *c)
     }
 }
 
-static void poll_snapshot(struct vxc_snapshot_sender *s, struct consumer *c)
+static void poll_snapshot(struct vxc_snapshot_sender *s, struct receiving_peer *c)
 {
     struct vxc_error err = {0};
     const int rv = vxc_snapshot_jobs_poll(s->snapshots, c, c->id, &c->view, &err);
@@ -319,19 +327,19 @@ static void poll_snapshot(struct vxc_snapshot_sender *s, struct consumer *c)
         drop_snapshot(s, c, "another peer needs a snapshot");
     } else if (rv != 0) {
         s->retry_ms = now_ms(s) + OFFER_MS;
-        abandon(s, c, err.text);
+        abandon_transfer(s, c, err.text);
     } else if (c->view.metadata != NULL) {
         c->snapshot_index = c->view.metadata->applied_index;
     }
 }
 
 /* A snapshot that is not streamed must be complete, because older peers need its size first. */
-static bool can_send_id(const struct consumer *c)
+static bool is_snapshot_ready_to_announce(const struct receiving_peer *c)
 {
     return c->is_streamed ? c->snapshot_index != 0 : c->view.is_ready;
 }
 
-static void send_snapshot_id(struct vxc_snapshot_sender *s, struct consumer *c)
+static void announce_snapshot(struct vxc_snapshot_sender *s, struct receiving_peer *c)
 {
     const struct vxc_snapshot_metadata *info = c->view.metadata;
     struct vxc_message m = {.kind = VXC_KIND_PEER_IMAGE};
@@ -349,7 +357,8 @@ static void send_snapshot_id(struct vxc_snapshot_sender *s, struct consumer *c)
 
 /* Whether the snapshot already made for this peer can serve its new request. Not if the state has
  * halved since: a peer that lacked space may have enough for a new one. */
-static bool can_reuse(struct vxc_snapshot_sender *s, const struct consumer *c)
+static bool can_reuse_snapshot_for_request(struct vxc_snapshot_sender *s,
+                                           const struct receiving_peer *c)
 {
     const uint64_t offset = c->want.image == wire_id(s, c) ? c->want.offset : 0;
     const bool has_shrunk =
@@ -365,7 +374,7 @@ static bool can_reuse(struct vxc_snapshot_sender *s, const struct consumer *c)
 
 /* Sends the next piece of the oldest request, and returns its size. Longer turns send larger
  * pieces, so the throttled rate does not depend on the load. */
-static uint64_t send_piece(struct vxc_snapshot_sender *s, struct consumer *c)
+static uint64_t send_piece(struct vxc_snapshot_sender *s, struct receiving_peer *c)
 {
     const uint64_t elapsed_ms = now_ms(s) - c->sent_ms;
     struct vxc_message m = {.kind = VXC_KIND_PEER_IMAGE_BYTES};
@@ -409,7 +418,7 @@ static bool send_pieces(struct vxc_snapshot_sender *s)
     bool has_more = false;
 
     for (uint32_t i = 0; i < PEERS_MAX; i++) {
-        struct consumer *c = &s->consumers[(s->first + i) % PEERS_MAX];
+        struct receiving_peer *c = &s->consumers[(s->first + i) % PEERS_MAX];
 
         if (c->read_count == 0 ||
             (s->options.is_full != NULL && s->options.is_full(s->options.data, c->peer))) {
@@ -424,50 +433,51 @@ static bool send_pieces(struct vxc_snapshot_sender *s)
 
 /* ---- input ---- */
 
-void vxc_snapshot_sender_on_wanted(struct vxc_snapshot_sender *s, uint64_t peer)
+void vxc_snapshot_sender_on_peer_behind(struct vxc_snapshot_sender *s, uint64_t peer)
 {
-    struct consumer *c = find_or_add_consumer(s, peer);
+    struct receiving_peer *c = find_or_add_receiving_peer(s, peer);
 
     if (c != NULL) {
         c->needs_offer = true;
     }
 }
 
-static void on_want(struct vxc_snapshot_sender *s, uint64_t peer,
-                    const struct vxc_msg_peer_image_want *want)
+static void on_snapshot_request(struct vxc_snapshot_sender *s, uint64_t peer,
+                                const struct vxc_msg_peer_image_want *want)
 {
-    struct consumer *c = find_or_add_consumer(s, peer);
+    struct receiving_peer *c = find_or_add_receiving_peer(s, peer);
 
     if (c == NULL) {
-        send_code(s, peer, 0, 0, s->replica == NULL ? VXC_ENOTFOUND : VXC_EBUSY);
+        send_status_code(s, peer, 0, 0, s->replica == NULL ? VXC_ENOTFOUND : VXC_EBUSY);
         return;
     }
     c->is_waiting = true;
     c->want = *want;
     c->read_count = 0;
-    if (!can_send_id(c)) {
+    if (!is_snapshot_ready_to_announce(c)) {
         /* not ready: respond with a value in `offset` that changes while the snapshot or its commit
          * advances */
-        send_code(s, peer, 0,
-                  c->view.step + c->view.done +
-                      (c->view.file_bytes != 0 ? c->view.file_bytes : vxc_store_progress(s->store)),
-                  VXC_EBUSY);
+        send_status_code(s, peer, 0,
+                         c->view.step + c->view.done +
+                             (c->view.file_bytes != 0 ? c->view.file_bytes
+                                                      : vxc_store_progress_counter(s->store)),
+                         VXC_EBUSY);
     }
 }
 
 static void on_read(struct vxc_snapshot_sender *s, uint64_t peer,
                     const struct vxc_msg_peer_image_read *read)
 {
-    struct consumer *c = find_or_add_consumer(s, peer);
+    struct receiving_peer *c = find_or_add_receiving_peer(s, peer);
 
-    if (c == NULL || !can_send_id(c) || read->image != wire_id(s, c)) {
-        send_code(s, peer, read->image, read->offset, VXC_ENOTFOUND);
+    if (c == NULL || !is_snapshot_ready_to_announce(c) || read->image != wire_id(s, c)) {
+        send_status_code(s, peer, read->image, read->offset, VXC_ENOTFOUND);
         return;
     }
-    vxc_snapshot_jobs_release(s->snapshots, c, read->stored);
+    vxc_snapshot_jobs_discard_bytes_before(s->snapshots, c, read->stored);
     if (c->read_count != 0 && read->offset <= c->reads[c->read_count - 1].offset) {
         c->read_count = 0; /* The peer is retrying. Respond, so that it does not time out. */
-        send_code(s, peer, read->image, read->offset, VXC_EBUSY);
+        send_status_code(s, peer, read->image, read->offset, VXC_EBUSY);
     }
     if (c->read_count < PENDING_READS_MAX) {
         c->reads[c->read_count++] = (struct read_request){read->offset, read->size};
@@ -478,7 +488,7 @@ void vxc_snapshot_sender_on_message(struct vxc_snapshot_sender *s, uint64_t peer
                                     const struct vxc_message *message)
 {
     if (peer != 0 && message->kind == VXC_KIND_PEER_IMAGE_WANT) {
-        on_want(s, peer, &message->peer_image_want);
+        on_snapshot_request(s, peer, &message->peer_image_want);
     } else if (peer != 0 && message->kind == VXC_KIND_PEER_IMAGE_READ &&
                message->peer_image_read.image != 0) {
         on_read(s, peer, &message->peer_image_read);
@@ -487,24 +497,24 @@ void vxc_snapshot_sender_on_message(struct vxc_snapshot_sender *s, uint64_t peer
 
 /* ---- turns ---- */
 
-static void serve(struct vxc_snapshot_sender *s, struct consumer *c)
+static void advance_transfer(struct vxc_snapshot_sender *s, struct receiving_peer *c)
 {
     if (c->needs_offer && now_ms(s) - c->offered_ms >= OFFER_MS) {
-        offer(s, c);
+        offer_snapshot_to_peer(s, c);
     }
-    if (c->id != 0 && is_urgent(s, c)) {
+    if (c->id != 0 && must_send_unthrottled(s, c)) {
         vxc_snapshot_jobs_unthrottle(s->snapshots);
     }
     if (c->id != 0) {
         poll_snapshot(s, c);
     }
-    if (c->is_waiting && !can_reuse(s, c)) {
+    if (c->is_waiting && !can_reuse_snapshot_for_request(s, c)) {
         drop_snapshot(s, c, "the peer needs a new snapshot");
     }
     if (c->is_waiting && c->id == 0) {
         begin_snapshot(s, c);
-    } else if (c->is_waiting && can_send_id(c)) {
-        send_snapshot_id(s, c);
+    } else if (c->is_waiting && is_snapshot_ready_to_announce(c)) {
+        announce_snapshot(s, c);
     }
 }
 
@@ -518,26 +528,26 @@ uint64_t vxc_snapshot_sender_turn(struct vxc_snapshot_sender *s)
     }
     s->is_active = false;
     s->held_index = UINT64_MAX;
-    for (struct consumer *c = s->consumers; c < s->consumers + PEERS_MAX; c++) {
+    for (struct receiving_peer *c = s->consumers; c < s->consumers + PEERS_MAX; c++) {
         if (c->peer != 0) {
-            check_consumer(s, c);
+            end_transfer_if_done_or_failed(s, c);
         }
         if (c->peer != 0) {
-            serve(s, c);
+            advance_transfer(s, c);
             s->is_active = true;
         }
         s->held_index =
             c->held_index != 0 ? vxc_min_u64(s->held_index, c->held_index) : s->held_index;
     }
-    vxc_replica_hold_log(s->replica, s->held_index);
+    vxc_replica_keep_log_after(s->replica, s->held_index);
     return send_pieces(s) ? 1 : vxc_min_u64(wait_ms, POLL_MS);
 }
 
-uint64_t vxc_snapshot_sender_index(const struct vxc_snapshot_sender *s)
+uint64_t vxc_snapshot_sender_newest_index(const struct vxc_snapshot_sender *s)
 {
     uint64_t index = 0;
 
-    for (const struct consumer *c = s->consumers; c < s->consumers + PEERS_MAX; c++) {
+    for (const struct receiving_peer *c = s->consumers; c < s->consumers + PEERS_MAX; c++) {
         index = vxc_max_u64(index, c->snapshot_index);
     }
     return index;
@@ -574,13 +584,13 @@ void vxc_snapshot_sender_set_replica(struct vxc_snapshot_sender *s, struct vxc_r
                                      struct vxc_fsm *fsm, struct vxc_store *store,
                                      struct vxc_log *log)
 {
-    for (struct consumer *c = s->consumers; c < s->consumers + PEERS_MAX; c++) {
-        remove_consumer(s, c, "the state was replaced");
+    for (struct receiving_peer *c = s->consumers; c < s->consumers + PEERS_MAX; c++) {
+        remove_receiving_peer(s, c, "the state was replaced");
     }
     if (s->held_index != UINT64_MAX) {
-        vxc_replica_hold_log(s->replica, UINT64_MAX);
+        vxc_replica_keep_log_after(s->replica, UINT64_MAX);
     }
-    vxc_snapshot_jobs_attach(s->snapshots, replica, fsm, store);
+    vxc_snapshot_jobs_set_state(s->snapshots, replica, fsm, store);
     s->is_active = false;
     s->held_index = UINT64_MAX;
     s->replica = replica;

@@ -60,7 +60,7 @@ void vxc_snapshot_sender_set_replica(struct vxc_snapshot_sender *sender,
                                      struct vxc_replica *replica, struct vxc_fsm *fsm,
                                      struct vxc_store *store, struct vxc_log *log);
 
-void vxc_snapshot_sender_on_wanted(struct vxc_snapshot_sender *sender, uint64_t peer);
+void vxc_snapshot_sender_on_peer_behind(struct vxc_snapshot_sender *sender, uint64_t peer);
 /* Handles peer_image_want and peer_image_read; ignores other messages. */
 void vxc_snapshot_sender_on_message(struct vxc_snapshot_sender *sender, uint64_t peer,
                                     const struct vxc_message *message);
@@ -68,6 +68,6 @@ void vxc_snapshot_sender_on_message(struct vxc_snapshot_sender *sender, uint64_t
 uint64_t vxc_snapshot_sender_turn(struct vxc_snapshot_sender *sender);
 
 /* The last index of the newest snapshot for any peer; 0 = none. */
-uint64_t vxc_snapshot_sender_index(const struct vxc_snapshot_sender *sender);
+uint64_t vxc_snapshot_sender_newest_index(const struct vxc_snapshot_sender *sender);
 
 #endif

@@ -1,12 +1,13 @@
 #include "cluster/snapshot/source.h"
 
-void vxc_fetch_source_init(struct vxc_fetch_source *source, uint64_t self, uint64_t primary)
+void vxc_fetch_source_init(struct vxc_fetch_source_selector *source, uint64_t self,
+                           uint64_t primary)
 {
-    *source = (struct vxc_fetch_source){.self = self, .primary = primary};
+    *source = (struct vxc_fetch_source_selector){.self = self, .primary = primary};
 }
 
 /* The position of `id` in `tried`, or tried_count if absent. */
-static uint32_t find_tried(const struct vxc_fetch_source *source, uint64_t id)
+static uint32_t find_tried(const struct vxc_fetch_source_selector *source, uint64_t id)
 {
     uint32_t i = 0;
 
@@ -16,7 +17,7 @@ static uint32_t find_tried(const struct vxc_fetch_source *source, uint64_t id)
     return i;
 }
 
-uint64_t vxc_fetch_source_next(struct vxc_fetch_source *source, const uint64_t *neighbors,
+uint64_t vxc_fetch_source_next(struct vxc_fetch_source_selector *source, const uint64_t *neighbors,
                                uint32_t count, bool may_use_primary)
 {
     uint64_t lowest = 0;
@@ -34,7 +35,7 @@ uint64_t vxc_fetch_source_next(struct vxc_fetch_source *source, const uint64_t *
     return source->current;
 }
 
-bool vxc_fetch_source_on_request(struct vxc_fetch_source *source, uint64_t neighbor)
+bool vxc_fetch_source_should_peer_wait(struct vxc_fetch_source_selector *source, uint64_t neighbor)
 {
     const uint32_t at = find_tried(source, neighbor);
 

@@ -17,23 +17,24 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct vxc_fetch_source {
+struct vxc_fetch_source_selector {
     uint64_t self, primary;
     uint64_t current; /* the member being tried; 0 = none */
     uint64_t tried[VXC_CONFIGURATION_MEMBERS_MAX];
     uint32_t tried_count;
 };
 
-void vxc_fetch_source_init(struct vxc_fetch_source *source, uint64_t self, uint64_t primary);
+void vxc_fetch_source_init(struct vxc_fetch_source_selector *source, uint64_t self,
+                           uint64_t primary);
 
 /* Returns the next member to try: the lowest untried one of `neighbors` (the reachable members of
  * this site), or else the primary. Without `may_use_primary`, returns 0 instead: try again
  * later. */
-uint64_t vxc_fetch_source_next(struct vxc_fetch_source *source, const uint64_t *neighbors,
+uint64_t vxc_fetch_source_next(struct vxc_fetch_source_selector *source, const uint64_t *neighbors,
                                uint32_t count, bool may_use_primary);
 
 /* Called when a member of this site also wants a snapshot. Returns true if it should wait for this
  * node's. */
-bool vxc_fetch_source_on_request(struct vxc_fetch_source *source, uint64_t neighbor);
+bool vxc_fetch_source_should_peer_wait(struct vxc_fetch_source_selector *source, uint64_t neighbor);
 
 #endif

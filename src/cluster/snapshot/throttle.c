@@ -25,7 +25,8 @@ void vxc_snapshot_throttle_init(struct vxc_snapshot_throttle *throttle)
     atomic_store(&throttle->pauses, false);
 }
 
-bool vxc_snapshot_throttle_is_due(const struct vxc_snapshot_throttle *throttle, uint64_t now_ms)
+bool vxc_snapshot_throttle_needs_update(const struct vxc_snapshot_throttle *throttle,
+                                        uint64_t now_ms)
 {
     return throttle->first_file_bytes == 0 ||
            now_ms - throttle->updated_ms >= VXC_SNAPSHOT_THROTTLE_UPDATE_MS;
@@ -68,7 +69,7 @@ void vxc_snapshot_throttle_update(struct vxc_snapshot_throttle *throttle, uint64
     throttle->load = load;
 }
 
-void vxc_snapshot_throttle_note_written(struct vxc_snapshot_throttle *throttle)
+void vxc_snapshot_throttle_on_fully_written(struct vxc_snapshot_throttle *throttle)
 {
     throttle->is_written = true;
 }
@@ -83,8 +84,8 @@ void vxc_snapshot_throttle_end(struct vxc_snapshot_throttle *throttle)
  * at a quarter, so that an inexact estimate does not cause an abort. On a full disk, it may use a
  * quarter of the space reserved for deletes. */
 enum vxc_snapshot_throttle_verdict
-vxc_snapshot_throttle_check_reader(const struct vxc_snapshot_throttle *throttle,
-                                   const struct vxc_snapshot_throttle_cost *cost)
+vxc_snapshot_throttle_slow_reader_action(const struct vxc_snapshot_throttle *throttle,
+                                         const struct vxc_snapshot_slow_reader_disk_usage *cost)
 {
     const uint64_t used = cost->pinned_bytes + cost->spilled_bytes;
 
@@ -98,9 +99,9 @@ vxc_snapshot_throttle_check_reader(const struct vxc_snapshot_throttle *throttle,
 
 /* Waits until the event loop has had its share of the disk reads. Reads are counted rather than
  * timed, because on a disk with an IOPS limit a short burst can use a whole period's quota. */
-static void share_reads(struct vxc_snapshot_throttle *throttle)
+static void wait_for_disk_read_share(struct vxc_snapshot_throttle *throttle)
 {
-    const uint64_t faults = vxc_stall_faults();
+    const uint64_t faults = vxc_stall_major_fault_count();
     const uint64_t due =
         throttle->used_stalls + (faults - throttle->faults) * VXC_SNAPSHOT_THROTTLE_STALLS_PER_READ;
 
@@ -137,5 +138,5 @@ void vxc_snapshot_throttle_pause(struct vxc_snapshot_throttle *throttle)
         time = (struct timespec){.tv_nsec = (long)pause_ns};
         (void)nanosleep(&time, NULL); /* a shorter pause is harmless */
     }
-    share_reads(throttle);
+    wait_for_disk_read_share(throttle);
 }

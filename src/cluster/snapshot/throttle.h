@@ -36,7 +36,7 @@ enum {
     VXC_SNAPSHOT_THROTTLE_SEND_MS = 2, /* between two pieces */
 };
 
-/* Totals of the event loop; see vxc_fsm_work() and fsm/prefetch.h. */
+/* Totals of the event loop; see vxc_fsm_work_done() and fsm/prefetch.h. */
 struct vxc_snapshot_throttle_load {
     uint64_t work, stalls, stalled_us;
 };
@@ -59,18 +59,19 @@ struct vxc_snapshot_throttle {
 
 /* For the loop thread. `log_bytes` is the size of the held Raft log. */
 void vxc_snapshot_throttle_init(struct vxc_snapshot_throttle *throttle);
-bool vxc_snapshot_throttle_is_due(const struct vxc_snapshot_throttle *throttle, uint64_t now_ms);
+bool vxc_snapshot_throttle_needs_update(const struct vxc_snapshot_throttle *throttle,
+                                        uint64_t now_ms);
 void vxc_snapshot_throttle_update(struct vxc_snapshot_throttle *throttle, uint64_t now_ms,
                                   struct vxc_snapshot_throttle_load load,
                                   const struct vxc_store_stats *store, uint64_t log_bytes,
                                   uint64_t disk_free_bytes);
 /* From then on, the snapshot cannot make the state file grow. */
-void vxc_snapshot_throttle_note_written(struct vxc_snapshot_throttle *throttle);
+void vxc_snapshot_throttle_on_fully_written(struct vxc_snapshot_throttle *throttle);
 /* Lets the rest of the snapshot run at full speed. */
 void vxc_snapshot_throttle_end(struct vxc_snapshot_throttle *throttle);
 
 /* The disk space of a streamed snapshot whose reader is behind. */
-struct vxc_snapshot_throttle_cost {
+struct vxc_snapshot_slow_reader_disk_usage {
     /* free pages that cannot be reused while the snapshot reads its commit */
     uint64_t pinned_bytes;
     uint64_t spilled_bytes;
@@ -86,8 +87,8 @@ enum vxc_snapshot_throttle_verdict {
 };
 
 enum vxc_snapshot_throttle_verdict
-vxc_snapshot_throttle_check_reader(const struct vxc_snapshot_throttle *throttle,
-                                   const struct vxc_snapshot_throttle_cost *cost);
+vxc_snapshot_throttle_slow_reader_action(const struct vxc_snapshot_throttle *throttle,
+                                         const struct vxc_snapshot_slow_reader_disk_usage *cost);
 
 /* Sleeps as needed. The snapshot's thread calls it after each chunk. */
 void vxc_snapshot_throttle_pause(struct vxc_snapshot_throttle *throttle);

@@ -25,9 +25,9 @@ struct vxc_disk_watch {
     uint64_t waiting_ms;    /* how long the oldest write has made no progress; 0 = none is stuck */
     uint64_t behind_ms;     /* the part of `waiting_ms` during which a majority was ahead */
     bool hangs;
-    uint64_t clock_ms;          /* the sum of all time steps, which excludes process pauses */
-    struct vxc_episode episode; /* a series of hangs in close succession */
-    uint64_t first_wait_ms;     /* how long the write that began the episode had waited */
+    uint64_t clock_ms; /* the sum of all time steps, which excludes process pauses */
+    struct vxc_debounced_condition episode; /* a series of hangs in close succession */
+    uint64_t first_wait_ms; /* how long the write that began the episode had waited */
 };
 
 /* The input of one update. */
@@ -41,10 +41,10 @@ struct vxc_disk_sample {
 void vxc_disk_watch_init(struct vxc_disk_watch *watch, uint64_t timeout_ms);
 
 /* Called once per turn. Returns whether an episode of hangs begins or ends. */
-enum vxc_episode_change vxc_disk_watch_update(struct vxc_disk_watch *watch,
-                                              const struct vxc_disk_sample *sample);
+enum vxc_debounced_condition_change vxc_disk_watch_update(struct vxc_disk_watch *watch,
+                                                          const struct vxc_disk_sample *sample);
 
 /* The duration of the last episode, from the start of its first write to its last hang. */
-uint64_t vxc_disk_watch_episode_ms(const struct vxc_disk_watch *watch);
+uint64_t vxc_disk_watch_last_outage_ms(const struct vxc_disk_watch *watch);
 
 #endif

@@ -4,7 +4,7 @@
 
 #include <inttypes.h>
 
-static bool is_empty(const struct vxc_log *log, const struct vxc_store_meta *state)
+static bool are_log_and_state_empty(const struct vxc_log *log, const struct vxc_store_meta *state)
 {
     return vxc_log_last_index(log) == 0 && state->applied_index == 0;
 }
@@ -31,7 +31,7 @@ int vxc_recovery_check(const struct vxc_log *log, const struct vxc_store_meta *s
     uint64_t applied = state->applied_index;
     uint64_t term;
 
-    if (is_empty(log, state)) {
+    if (are_log_and_state_empty(log, state)) {
         if (vote->term > 1 && !joins) {
             return vxc_error_set(err, VXC_ECORRUPT,
                                  "the Raft log and the state were lost: both are empty, but the "
@@ -76,7 +76,7 @@ int vxc_recovery_bootstrap(struct vxc_log *log, const struct vxc_store_meta *sta
     struct vxc_buffer payload;
     int rv;
 
-    if (!is_empty(log, state)) {
+    if (!are_log_and_state_empty(log, state)) {
         return 0;
     }
     *vote = (struct vxc_vote){.term = 1, .voted_for = 0};
@@ -126,9 +126,9 @@ static uint64_t term_for_engine(void *data, uint64_t index)
     return vxc_log_term(data, index);
 }
 
-int vxc_recovery_start(struct vxc_engine *engine, uint64_t now_ms, struct vxc_log *log,
-                       const struct vxc_log_base *state, const struct vxc_vote *vote,
-                       struct vxc_error *err)
+int vxc_recovery_start_engine(struct vxc_engine *engine, uint64_t now_ms, struct vxc_log *log,
+                              const struct vxc_log_base *state, const struct vxc_vote *vote,
+                              struct vxc_error *err)
 {
     const struct vxc_engine_start start = {
         .term = vote->term,

@@ -37,8 +37,8 @@ int vxc_recovery_bootstrap(struct vxc_log *log, const struct vxc_store_meta *sta
 
 /* Starts the engine with the terms and configurations in the log, on top of `state` (index 0 = no
  * state). */
-int vxc_recovery_start(struct vxc_engine *engine, uint64_t now_ms, struct vxc_log *log,
-                       const struct vxc_log_base *state, const struct vxc_vote *vote,
-                       struct vxc_error *err);
+int vxc_recovery_start_engine(struct vxc_engine *engine, uint64_t now_ms, struct vxc_log *log,
+                              const struct vxc_log_base *state, const struct vxc_vote *vote,
+                              struct vxc_error *err);
 
 #endif

@@ -18,31 +18,31 @@ enum {
 };
 
 /* Copies a base, and stores its configuration in the buffer `slot`. */
-static void copy_base(struct vxc_write_behind *write_behind, int slot, struct vxc_log_base *to,
-                      const struct vxc_log_base *from)
+static void copy_log_base(struct vxc_write_behind *write_behind, int slot, struct vxc_log_base *to,
+                          const struct vxc_log_base *from)
 {
     struct vxc_buffer *buffer = &write_behind->configurations[slot];
 
     vxc_buffer_clear(buffer);
-    vxc_need_memory(vxc_buffer_append(buffer, from->configuration.data, from->configuration.size) ==
-                        0,
-                    "a Raft configuration");
+    vxc_exit_unless_allocated(
+        vxc_buffer_append(buffer, from->configuration.data, from->configuration.size) == 0,
+        "a Raft configuration");
     *to = *from;
     to->configuration = vxc_buffer_slice(buffer);
 }
 
-static void note_committed(struct vxc_write_behind *write_behind)
+static void record_last_store_commit(struct vxc_write_behind *write_behind)
 {
     const struct vxc_store_meta *meta = vxc_store_meta(write_behind->store);
 
     write_behind->state_bytes = vxc_store_size(write_behind->store);
-    copy_base(write_behind, COMMITTED, &write_behind->committed,
-              &(struct vxc_log_base){
-                  .index = meta->applied_index,
-                  .term = meta->applied_term,
-                  .configuration_index = meta->configuration_index,
-                  .configuration = meta->configuration,
-              });
+    copy_log_base(write_behind, COMMITTED, &write_behind->committed,
+                  &(struct vxc_log_base){
+                      .index = meta->applied_index,
+                      .term = meta->applied_term,
+                      .configuration_index = meta->configuration_index,
+                      .configuration = meta->configuration,
+                  });
 }
 
 int vxc_write_behind_init(struct vxc_write_behind *write_behind, struct vxc_table *table,
@@ -75,7 +75,7 @@ int vxc_write_behind_init(struct vxc_write_behind *write_behind, struct vxc_tabl
     }
     write_behind->configuration_index = meta->configuration_index;
     write_behind->replaying = true;
-    note_committed(write_behind);
+    record_last_store_commit(write_behind);
     /* The log bytes that the previous run left unsynced are unknown, so the first sync is due
      * immediately. */
     write_behind->logged_bytes = write_behind->sync_log_bytes;
@@ -99,9 +99,9 @@ void vxc_write_behind_on_configuration(struct vxc_write_behind *write_behind, ui
                                        struct vxc_slice configuration)
 {
     vxc_buffer_clear(&write_behind->configuration);
-    vxc_need_memory(vxc_buffer_append(&write_behind->configuration, configuration.data,
-                                      configuration.size) == 0,
-                    "a Raft configuration");
+    vxc_exit_unless_allocated(vxc_buffer_append(&write_behind->configuration, configuration.data,
+                                                configuration.size) == 0,
+                              "a Raft configuration");
     write_behind->configuration_index = index;
 }
 
@@ -131,13 +131,13 @@ void vxc_write_behind_request_commit(struct vxc_write_behind *write_behind, uint
 {
     write_behind->requested_index = write_behind->committed.index >= index ? 0 : index;
     if (write_behind->requested_index != 0) {
-        vxc_store_hurry(write_behind->store);
+        vxc_store_expedite_commit(write_behind->store);
     }
 }
 
 /* ---- commits ---- */
 
-static void freeze_applied(struct vxc_write_behind *write_behind, bool is_checkpoint)
+static void freeze_changed_rows(struct vxc_write_behind *write_behind, bool is_checkpoint)
 {
     const unsigned slot = vxc_table_frozen_batches(write_behind->table);
     struct vxc_store_meta meta = {0};
@@ -148,7 +148,7 @@ static void freeze_applied(struct vxc_write_behind *write_behind, bool is_checkp
     meta.configuration = vxc_buffer_slice(&write_behind->configuration);
     write_behind->batches[slot] = (struct vxc_write_behind_batch){
         .logged_bytes = write_behind->logged_bytes,
-        .released_bytes = vxc_fsm_released_bytes(write_behind->fsm),
+        .released_bytes = vxc_fsm_session_cleanup_bytes(write_behind->fsm),
         .is_checkpoint = is_checkpoint,
     };
     write_behind->logged_at[FROZEN] = write_behind->logged_bytes;
@@ -158,21 +158,21 @@ static void freeze_applied(struct vxc_write_behind *write_behind, bool is_checkp
     write_behind->requested_index =
         write_behind->requested_index <= meta.applied_index ? 0 : write_behind->requested_index;
     vxc_table_freeze(write_behind->table, &meta);
-    vxc_write_behind_collect(write_behind); /* a synchronous store has already finished */
+    vxc_write_behind_collect_finished(write_behind); /* a synchronous store has already finished */
 }
 
 static void start_commit(struct vxc_write_behind *write_behind)
 {
     vxc_check(!vxc_table_has_frozen_batch(write_behind->table));
-    freeze_applied(write_behind, false);
+    freeze_changed_rows(write_behind, false);
 }
 
 void vxc_write_behind_checkpoint(struct vxc_write_behind *write_behind)
 {
-    vxc_write_behind_collect(write_behind);
+    vxc_write_behind_collect_finished(write_behind);
     if (!write_behind->no_space &&
         vxc_table_frozen_batches(write_behind->table) < VXC_TABLE_FROZEN_MAX) {
-        freeze_applied(write_behind, true);
+        freeze_changed_rows(write_behind, true);
     }
 }
 
@@ -181,7 +181,7 @@ static void poll_store(struct vxc_write_behind *write_behind, struct vxc_store_s
     vxc_store_stats(write_behind->store, stats);
     write_behind->no_space = stats->no_space;
     if (write_behind->syncing.index != 0 && stats->synced_index >= write_behind->syncing.index) {
-        copy_base(write_behind, SYNCED, &write_behind->synced, &write_behind->syncing);
+        copy_log_base(write_behind, SYNCED, &write_behind->synced, &write_behind->syncing);
         write_behind->logged_at[SYNCED] = write_behind->logged_at[SYNCING];
         write_behind->syncing.index = 0;
     }
@@ -194,7 +194,7 @@ static void finish_commit(struct vxc_write_behind *write_behind)
 
     memmove(&write_behind->batches[0], &write_behind->batches[1],
             sizeof write_behind->batches - sizeof batch);
-    note_committed(write_behind);
+    record_last_store_commit(write_behind);
     write_behind->logged_at[COMMITTED] = batch.logged_bytes;
     write_behind->released_committed = batch.released_bytes;
     write_behind->no_space = write_behind->paced = false;
@@ -205,11 +205,11 @@ static void finish_commit(struct vxc_write_behind *write_behind)
     vxc_table_finish_commit(write_behind->table);
 }
 
-void vxc_write_behind_collect(struct vxc_write_behind *write_behind)
+void vxc_write_behind_collect_finished(struct vxc_write_behind *write_behind)
 {
     struct vxc_store_stats stats;
 
-    if (vxc_store_collect(write_behind->store)) {
+    if (vxc_store_collect_finished_commit(write_behind->store)) {
         finish_commit(write_behind);
     }
     if (write_behind->syncing.index != 0) {
@@ -218,8 +218,8 @@ void vxc_write_behind_collect(struct vxc_write_behind *write_behind)
 }
 
 /* Bytes of the pages that a commit of the dirty rows may rewrite: one per row, or all of them. */
-static uint64_t changed_bytes(const struct vxc_write_behind *write_behind,
-                              const struct vxc_table_stats *stats)
+static uint64_t rewritten_page_bytes(const struct vxc_write_behind *write_behind,
+                                     const struct vxc_table_stats *stats)
 {
     return vxc_min_u64(stats->dirty_rows * write_behind->page_size,
                        write_behind->state_bytes + 2 * stats->frozen_bytes);
@@ -228,10 +228,10 @@ static uint64_t changed_bytes(const struct vxc_write_behind *write_behind,
 /* Whether a commit of the dirty rows may need all the memory or all the disk space available to it.
  * LMDB copies each page that a row changes, and builds new pages for the values, which may stay
  * half empty. */
-static bool fills_commit(const struct vxc_write_behind *write_behind,
-                         const struct vxc_table_stats *stats)
+static bool reaches_commit_size_limit(const struct vxc_write_behind *write_behind,
+                                      const struct vxc_table_stats *stats)
 {
-    const uint64_t changed = changed_bytes(write_behind, stats);
+    const uint64_t changed = rewritten_page_bytes(write_behind, stats);
     const uint64_t memory = vxc_min_u64(changed, VXC_COMMIT_PAGES_BYTES_MAX) +
                             3 * stats->dirty_bytes + stats->dirty_rows * SORT_BYTES_PER_ROW;
 
@@ -244,15 +244,15 @@ bool vxc_write_behind_deletes_fill_commit(const struct vxc_write_behind *write_b
 {
     enum { DELETED_ROW_BYTES = 128 }; /* table memory per row, with a typical key */
 
-    return fills_commit(
+    return reaches_commit_size_limit(
         write_behind,
         &(struct vxc_table_stats){.dirty_rows = rows, .dirty_bytes = rows * DELETED_ROW_BYTES});
 }
 
-static bool is_due_by_size(const struct vxc_write_behind *write_behind,
-                           const struct vxc_table_stats *stats)
+static bool is_commit_due_by_size(const struct vxc_write_behind *write_behind,
+                                  const struct vxc_table_stats *stats)
 {
-    if (fills_commit(write_behind, stats)) {
+    if (reaches_commit_size_limit(write_behind, stats)) {
         return true;
     }
     if (write_behind->replaying) {
@@ -271,13 +271,13 @@ void vxc_write_behind_commit_if_large(struct vxc_write_behind *write_behind)
         return;
     }
     vxc_table_stats(write_behind->table, &stats);
-    if (is_due_by_size(write_behind, &stats)) {
+    if (is_commit_due_by_size(write_behind, &stats)) {
         start_commit(write_behind);
     }
 }
 
 /* Includes the rows of queued checkpoints. */
-static struct vxc_table_stats waiting_rows(const struct vxc_write_behind *write_behind)
+static struct vxc_table_stats stats_of_next_commit(const struct vxc_write_behind *write_behind)
 {
     struct vxc_table_stats stats;
 
@@ -293,9 +293,9 @@ bool vxc_write_behind_blocks_apply(const struct vxc_write_behind *write_behind)
     if (!vxc_table_has_frozen_batch(write_behind->table) || write_behind->no_space) {
         return false;
     }
-    const struct vxc_table_stats stats = waiting_rows(write_behind);
+    const struct vxc_table_stats stats = stats_of_next_commit(write_behind);
 
-    return fills_commit(write_behind, &stats);
+    return reaches_commit_size_limit(write_behind, &stats);
 }
 
 bool vxc_write_behind_is_congested(const struct vxc_write_behind *write_behind, uint64_t rows,
@@ -304,22 +304,22 @@ bool vxc_write_behind_is_congested(const struct vxc_write_behind *write_behind, 
     if (!vxc_write_behind_awaits_disk(write_behind)) {
         return false;
     }
-    struct vxc_table_stats stats = waiting_rows(write_behind);
+    struct vxc_table_stats stats = stats_of_next_commit(write_behind);
 
     stats.dirty_rows = (stats.dirty_rows + rows) * 100 / VXC_COMMIT_CONGESTED_PERCENT;
     stats.dirty_bytes = (stats.dirty_bytes + bytes) * 100 / VXC_COMMIT_CONGESTED_PERCENT;
     return (vxc_table_has_frozen_batch(write_behind->table) &&
-            fills_commit(write_behind, &stats)) ||
+            reaches_commit_size_limit(write_behind, &stats)) ||
            vxc_write_behind_admission_percent(write_behind) <=
                2 * (100 - VXC_COMMIT_CONGESTED_PERCENT);
 }
 
 static void start_sync(struct vxc_write_behind *write_behind)
 {
-    copy_base(write_behind, SYNCING, &write_behind->syncing, &write_behind->committed);
+    copy_log_base(write_behind, SYNCING, &write_behind->syncing, &write_behind->committed);
     write_behind->logged_at[SYNCING] = write_behind->logged_at[COMMITTED];
     vxc_store_sync(write_behind->store);
-    vxc_write_behind_collect(write_behind); /* a synchronous store has already finished */
+    vxc_write_behind_collect_finished(write_behind); /* a synchronous store has already finished */
 }
 
 /* Starts a sync once it would cover enough additional log. It must not wait for a pause between
@@ -340,7 +340,7 @@ static uint64_t commit_due_ms(const struct vxc_write_behind *write_behind,
                               const struct vxc_table_stats *stats)
 {
     const uint64_t loaded_ms = vxc_min_u64(
-        vxc_max_u64(changed_bytes(write_behind, stats) * 1000 / VXC_WRITE_BEHIND_BYTES_PER_S,
+        vxc_max_u64(rewritten_page_bytes(write_behind, stats) * 1000 / VXC_WRITE_BEHIND_BYTES_PER_S,
                     VXC_WRITE_BEHIND_LOADED_MS_MIN),
         VXC_WRITE_BEHIND_LOADED_MS_MAX);
     const uint64_t age_max_ms =
@@ -359,14 +359,14 @@ static bool is_light_load(const struct vxc_write_behind *write_behind,
 {
     return now_ms < write_behind->newest_ms + write_behind->idle_ms &&
            write_behind->requested_index == 0 && stats->dirty_rows < VXC_WRITE_BEHIND_MANY_ROWS &&
-           !is_due_by_size(write_behind, stats) &&
+           !is_commit_due_by_size(write_behind, stats) &&
            vxc_table_frozen_batches(write_behind->table) <= 1;
 }
 
-static void set_paced(struct vxc_write_behind *write_behind, bool paced)
+static void set_commit_pacing(struct vxc_write_behind *write_behind, bool paced)
 {
     write_behind->paced = paced;
-    vxc_store_pace(write_behind->store, paced);
+    vxc_store_set_commit_pacing(write_behind->store, paced);
 }
 
 /* A commit that lacks space would be retried unchanged forever, even if all its rows have since
@@ -390,7 +390,7 @@ uint64_t vxc_write_behind_turn(struct vxc_write_behind *write_behind, uint64_t n
             struct vxc_store_stats store;
 
             write_behind->polled_ms = now_ms;
-            vxc_write_behind_collect(
+            vxc_write_behind_collect_finished(
                 write_behind); /* a synchronous store retries only in this call */
             poll_store(write_behind, &store);
             merge_failed_commit(write_behind, now_ms);
@@ -401,7 +401,7 @@ uint64_t vxc_write_behind_turn(struct vxc_write_behind *write_behind, uint64_t n
         vxc_table_stats(write_behind->table, &table);
         if (!is_light_load(write_behind, &table, now_ms) ||
             now_ms >= write_behind->paced_until_ms) {
-            set_paced(write_behind, false);
+            set_commit_pacing(write_behind, false);
         }
     }
     if (vxc_table_has_frozen_batch(write_behind->table)) {
@@ -411,9 +411,9 @@ uint64_t vxc_write_behind_turn(struct vxc_write_behind *write_behind, uint64_t n
         return UINT64_MAX;
     }
     vxc_table_stats(write_behind->table, &table);
-    if (is_due_by_size(write_behind, &table) || now_ms >= commit_due_ms(write_behind, &table) ||
-        write_behind->requested_index != 0) {
-        set_paced(write_behind, is_light_load(write_behind, &table, now_ms));
+    if (is_commit_due_by_size(write_behind, &table) ||
+        now_ms >= commit_due_ms(write_behind, &table) || write_behind->requested_index != 0) {
+        set_commit_pacing(write_behind, is_light_load(write_behind, &table, now_ms));
         write_behind->paced_until_ms = now_ms + VXC_COMMIT_PACE_MS_MAX;
         start_commit(write_behind);
         maybe_sync(write_behind);
@@ -432,13 +432,14 @@ static bool await_commit(struct vxc_write_behind *write_behind)
 {
     struct vxc_store_stats stats;
 
-    set_paced(write_behind, false);
-    vxc_write_behind_collect(write_behind);
+    set_commit_pacing(write_behind, false);
+    vxc_write_behind_collect_finished(write_behind);
     while (vxc_table_has_frozen_batch(write_behind->table)) {
-        struct pollfd ready = {.fd = vxc_store_fd(write_behind->store), .events = POLLIN};
+        struct pollfd ready = {.fd = vxc_store_completion_fd(write_behind->store),
+                               .events = POLLIN};
 
         (void)poll(&ready, 1, WAIT_STEP_MS); /* the result is unused: the loop rechecks the table */
-        vxc_write_behind_collect(write_behind);
+        vxc_write_behind_collect_finished(write_behind);
         if (!vxc_table_has_frozen_batch(write_behind->table)) {
             break;
         }
@@ -467,7 +468,7 @@ static void await_sync(struct vxc_write_behind *write_behind)
     struct vxc_store_stats stats;
 
     vxc_store_wait(write_behind->store); /* no commit is running, so this waits only for the sync */
-    vxc_write_behind_collect(write_behind);
+    vxc_write_behind_collect_finished(write_behind);
     poll_store(write_behind, &stats);
     vxc_check(write_behind->syncing.index == 0);
 }
@@ -485,7 +486,7 @@ bool vxc_write_behind_sync(struct vxc_write_behind *write_behind)
     return true;
 }
 
-void vxc_write_behind_commit_each(struct vxc_write_behind *write_behind)
+void vxc_write_behind_commit_or_exit(struct vxc_write_behind *write_behind)
 {
     uint64_t waited_ms = 0;
 
@@ -503,7 +504,7 @@ void vxc_write_behind_commit_each(struct vxc_write_behind *write_behind)
 
 /* ---- inspection ---- */
 
-uint64_t vxc_write_behind_rows_index(const struct vxc_write_behind *write_behind)
+uint64_t vxc_write_behind_stored_index(const struct vxc_write_behind *write_behind)
 {
     return write_behind->only_ticks && !vxc_table_has_frozen_batch(write_behind->table)
                ? vxc_fsm_applied_index(write_behind->fsm)
@@ -546,7 +547,7 @@ int vxc_write_behind_admission_percent(const struct vxc_write_behind *write_behi
     }
     vxc_table_stats(write_behind->table, &stats);
     used = stats.dirty_bytes + stats.frozen_bytes;
-    used -= vxc_min_u64(used, vxc_fsm_released_bytes(write_behind->fsm) -
+    used -= vxc_min_u64(used, vxc_fsm_session_cleanup_bytes(write_behind->fsm) -
                                   write_behind->released_committed);
     by_rows = admission_percent_for(used, write_behind->budget->dirty);
     return by_rows < by_log ? by_rows : by_log;

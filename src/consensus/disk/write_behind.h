@@ -9,8 +9,9 @@
  *   would need its whole memory budget. In the last case, apply waits until the commit can begin.
  * - Age: VXC_WRITE_BEHIND_IDLE_MS after the newest change. Each commit is flushed, which delays
  *   flushes of the log. So under continuous load, a commit starts only when the oldest change is
- *   VXC_WRITE_BEHIND_TRICKLE_MS old, and is paced (vxc_store_pace) if the load is light. With many
- *   changed rows, most of the cost is per page, so the age limit grows with the pages to rewrite.
+ *   VXC_WRITE_BEHIND_TRICKLE_MS old, and is paced (vxc_store_set_commit_pacing) if the load is
+ *   light. With many changed rows, most of the cost is per page, so the age limit grows with the
+ *   pages to rewrite.
  *
  * Truncation: the store is synced when its commits are VXC_SYNC_LOG_BYTES of log ahead of the last
  * sync, and at a clean shutdown. The synced index becomes the log's base, at which the caller trims
@@ -60,7 +61,7 @@ enum {
 /* Bookkeeping for a frozen batch until its commit is collected. */
 struct vxc_write_behind_batch {
     uint64_t logged_bytes;   /* log bytes written when the batch was frozen */
-    uint64_t released_bytes; /* vxc_fsm_released_bytes() at the freeze */
+    uint64_t released_bytes; /* vxc_fsm_session_cleanup_bytes() at the freeze */
     bool is_checkpoint;
 };
 
@@ -96,7 +97,7 @@ struct vxc_write_behind {
     uint64_t logged_bytes; /* log bytes written since startup */
     /* `logged_bytes` as of `committed`, `syncing`, `synced` and the last freeze */
     uint64_t logged_at[4];
-    uint64_t released_committed; /* vxc_fsm_released_bytes() of the last commit */
+    uint64_t released_committed; /* vxc_fsm_session_cleanup_bytes() of the last commit */
     uint64_t merged_ms; /* when a commit that lacked space was last merged with later changes */
     uint64_t polled_ms; /* when the store's statistics were last read */
     /* the node is not ready yet, and commits would only delay its replay */
@@ -151,7 +152,7 @@ bool vxc_write_behind_deletes_fill_commit(const struct vxc_write_behind *write_b
  * limit. */
 bool vxc_write_behind_is_congested(const struct vxc_write_behind *write_behind, uint64_t rows,
                                    uint64_t bytes);
-void vxc_write_behind_collect(struct vxc_write_behind *write_behind);
+void vxc_write_behind_collect_finished(struct vxc_write_behind *write_behind);
 
 /* Commits all applied entries and waits. Returns false if there is no space or another process
  * blocks the commit; the rows then stay in memory and in the log. */
@@ -160,12 +161,12 @@ bool vxc_write_behind_commit_and_wait(struct vxc_write_behind *write_behind);
 bool vxc_write_behind_sync(struct vxc_write_behind *write_behind);
 /* For `--apply each`: commits after a command or an entry, and waits. Exits the process if a disk
  * space shortage persists. */
-void vxc_write_behind_commit_each(struct vxc_write_behind *write_behind);
+void vxc_write_behind_commit_or_exit(struct vxc_write_behind *write_behind);
 
 /* ---- inspection ---- */
 
 /* The last entry up to which the store has every changed row. */
-uint64_t vxc_write_behind_rows_index(const struct vxc_write_behind *write_behind);
+uint64_t vxc_write_behind_stored_index(const struct vxc_write_behind *write_behind);
 
 /* Whether a commit or a sync is running and does not lack disk space. */
 bool vxc_write_behind_awaits_disk(const struct vxc_write_behind *write_behind);

@@ -43,12 +43,12 @@ static struct vxc_engine_entry convert_entry(const struct raft_entry *entry)
     };
 }
 
-static void emit_entries(struct vxc_engine *engine, const struct raft_update *update)
+static void call_append_hook(struct vxc_engine *engine, const struct raft_update *update)
 {
     uint32_t count = update->entries.n;
     struct vxc_engine_entry *entries = vxc_calloc((size_t)count, sizeof *entries);
 
-    vxc_need_memory(entries != NULL, "accepted Raft log entries");
+    vxc_exit_unless_allocated(entries != NULL, "accepted Raft log entries");
     for (uint32_t i = 0; i < count; i++) {
         entries[i] = convert_entry(&update->entries.batch[i]);
     }
@@ -57,8 +57,8 @@ static void emit_entries(struct vxc_engine *engine, const struct raft_update *up
     raft_free(update->entries.batch[0].batch);
 }
 
-static void emit_install(struct vxc_engine *engine, const struct raft_update *update,
-                         struct vxc_slice configuration)
+static void call_install_hook(struct vxc_engine *engine, const struct raft_update *update,
+                              struct vxc_slice configuration)
 {
     engine->installing = true;
     engine->snapshot = update->snapshot.metadata;
@@ -115,10 +115,10 @@ int vxc_engine_step(struct vxc_engine *engine, uint64_t now_ms, struct raft_even
                                          raft_voted_for(&engine->raft));
     }
     if (has_flag(&update, RAFT_UPDATE_ENTRIES) && event->type != RAFT_SUBMIT) {
-        emit_entries(engine, &update);
+        call_append_hook(engine, &update);
     }
     if (has_flag(&update, RAFT_UPDATE_SNAPSHOT)) {
-        emit_install(engine, &update, configuration);
+        call_install_hook(engine, &update, configuration);
     }
     if (has_flag(&update, RAFT_UPDATE_MESSAGES) || update.messages.n > 0) {
         vxc_engine_send(engine, &update);
@@ -139,7 +139,7 @@ void vxc_engine_decode_configuration(struct vxc_slice bytes, struct raft_configu
     struct raft_buffer buffer = {(void *)(uintptr_t)bytes.data, bytes.size};
 
     /* The bytes were checked by vxc_configuration_decode(): only memory can fail. */
-    vxc_need_memory(raft_configuration_decode(&buffer, out) == 0, "a Raft configuration");
+    vxc_exit_unless_allocated(raft_configuration_decode(&buffer, out) == 0, "a Raft configuration");
 }
 
 static bool is_sole_voter_in(const struct raft_configuration *configuration, uint64_t id)
@@ -315,8 +315,8 @@ static int increment_term(const struct vxc_engine *engine, uint64_t *term, uint6
     return engine->options.store_vote(engine->options.data, *term, *voted_for);
 }
 
-static int check_start(const struct vxc_engine_start *start, uint64_t count,
-                       struct vxc_configuration *newest, struct vxc_error *err)
+static int validate_start_state(const struct vxc_engine_start *start, uint64_t count,
+                                struct vxc_configuration *newest, struct vxc_error *err)
 {
     if (count > UINT32_MAX) {
         return vxc_error_set(err, VXC_ELIMIT, "the Raft log has too many entries (%" PRIu64 ")",
@@ -352,7 +352,7 @@ int vxc_engine_start(struct vxc_engine *engine, uint64_t now_ms,
     int rv;
 
     vxc_check(!engine->started);
-    rv = check_start(start, count, &newest, err);
+    rv = validate_start_state(start, count, &newest, err);
     if (rv != 0) {
         return rv;
     }
@@ -398,7 +398,7 @@ int vxc_engine_start(struct vxc_engine *engine, uint64_t now_ms,
                       .n_entries = (unsigned)count},
         });
     if (start->retained_index != 0) {
-        vxc_engine_extend_trail(engine, start);
+        vxc_engine_load_retained_terms(engine, start);
     }
     engine->started = true;
     free_entries(entries, count);
@@ -470,7 +470,7 @@ void vxc_engine_on_configuration_applied(struct vxc_engine *engine, uint64_t now
     (void)step(engine, now_ms, &event);
 }
 
-void vxc_engine_on_own_term_applied(struct vxc_engine *engine)
+void vxc_engine_on_own_term_entry_applied(struct vxc_engine *engine)
 {
     engine->confirmed_term = vxc_engine_term(engine);
 }
@@ -527,7 +527,7 @@ static uint64_t campaign_delay_ms(const struct vxc_engine *engine, uint64_t lead
 
 /* Makes the election timer expire after `delay_ms` by moving its start, which the next message from
  * a leader resets. */
-static void time_out_in(struct vxc_engine *engine, uint64_t now_ms, uint64_t delay_ms)
+static void set_election_timer(struct vxc_engine *engine, uint64_t now_ms, uint64_t delay_ms)
 {
     const uint64_t timeout_ms = engine->raft.follower_state.randomized_election_timeout;
 
@@ -545,13 +545,13 @@ void vxc_engine_on_peer_closed(struct vxc_engine *engine, uint64_t now_ms, uint6
         return;
     }
     forget_leader(raft);
-    time_out_in(engine, now_ms, campaign_delay_ms(engine, peer));
+    set_election_timer(engine, now_ms, campaign_delay_ms(engine, peer));
 }
 
 void vxc_engine_campaign(struct vxc_engine *engine, uint64_t now_ms)
 {
     if (engine->raft.state == RAFT_FOLLOWER) {
-        time_out_in(engine, now_ms, 0);
+        set_election_timer(engine, now_ms, 0);
     }
 }
 
@@ -573,7 +573,7 @@ bool vxc_engine_is_past_pre_vote(const struct vxc_engine *engine)
 
 /* A follower campaigns only when all its entries are durable. An earlier timeout event would make
  * libraft restart the whole timeout. */
-static bool waits_for_disk(const struct vxc_engine *engine)
+static bool campaign_awaits_log_flush(const struct vxc_engine *engine)
 {
     const struct raft *raft = &engine->raft;
 
@@ -585,9 +585,9 @@ void vxc_engine_timeout(struct vxc_engine *engine, uint64_t now_ms)
 {
     struct raft *raft = &engine->raft;
 
-    vxc_engine_check_transferee(engine, now_ms);
+    vxc_engine_advance_pending_transfer(engine, now_ms);
     vxc_engine_keep_standbys_pipelined(engine, now_ms);
-    if (waits_for_disk(engine)) {
+    if (campaign_awaits_log_flush(engine)) {
         engine->now_ms = now_ms > engine->now_ms ? now_ms : engine->now_ms;
         return;
     }
@@ -655,7 +655,7 @@ int vxc_engine_transfer(struct vxc_engine *engine, uint64_t now_ms, uint64_t id)
     return 0;
 }
 
-void vxc_engine_check_transferee(struct vxc_engine *engine, uint64_t now_ms)
+void vxc_engine_advance_pending_transfer(struct vxc_engine *engine, uint64_t now_ms)
 {
     const uint64_t id = engine->transferee_id;
 
@@ -679,7 +679,7 @@ uint64_t vxc_engine_transferee(const struct vxc_engine *engine)
     return engine->transferee_id != 0 ? engine->transferee_id : raft_transferee(&engine->raft);
 }
 
-bool vxc_engine_has_handed_over(const struct vxc_engine *engine)
+bool vxc_engine_has_sent_timeout_now(const struct vxc_engine *engine)
 {
     return engine->raft.state == RAFT_LEADER && engine->raft.leader_state.transferee != 0 &&
            engine->raft.leader_state.transferring;
@@ -703,7 +703,7 @@ void vxc_engine_step_down(struct vxc_engine *engine, uint64_t now_ms)
     vxc_check(raft->state == RAFT_FOLLOWER);
 }
 
-bool vxc_engine_abstain(struct vxc_engine *engine, uint64_t now_ms)
+bool vxc_engine_skip_campaign(struct vxc_engine *engine, uint64_t now_ms)
 {
     if (engine->raft.state != RAFT_FOLLOWER || engine->installing) {
         return false;
@@ -767,12 +767,12 @@ uint64_t vxc_engine_timeout_ms(const struct vxc_engine *engine)
     const uint64_t timeout_ms = raft_timeout(&engine->raft);
 
     /* A completed disk write wakes the loop, so there is no need to poll. */
-    return waits_for_disk(engine) && timeout_ms <= engine->now_ms
+    return campaign_awaits_log_flush(engine) && timeout_ms <= engine->now_ms
                ? engine->now_ms + engine->options.heartbeat_ms
                : timeout_ms;
 }
 
-bool vxc_engine_installing(const struct vxc_engine *engine)
+bool vxc_engine_is_installing_snapshot(const struct vxc_engine *engine)
 {
     return engine->installing;
 }
@@ -825,12 +825,12 @@ bool vxc_engine_is_sole_voter(const struct vxc_engine *engine)
            is_sole_voter_in(&raft->configuration_committed, engine->options.node_id);
 }
 
-uint64_t vxc_engine_committed_configuration(const struct vxc_engine *engine)
+uint64_t vxc_engine_committed_config_index(const struct vxc_engine *engine)
 {
     return engine->raft.configuration_committed_index;
 }
 
-uint64_t vxc_engine_pending_configuration(const struct vxc_engine *engine)
+uint64_t vxc_engine_pending_config_index(const struct vxc_engine *engine)
 {
     return engine->raft.configuration_uncommitted_index;
 }

@@ -155,7 +155,7 @@ void vxc_engine_on_configuration_applied(struct vxc_engine *engine, uint64_t now
 
 /* Reports that an entry of the current term has been applied, which allows configuration changes
  * (G4). */
-void vxc_engine_on_own_term_applied(struct vxc_engine *engine);
+void vxc_engine_on_own_term_entry_applied(struct vxc_engine *engine);
 
 /* The log was trimmed: the synced state covers `base`, the log begins at `first_index`. */
 void vxc_engine_on_log_trimmed(struct vxc_engine *engine, uint64_t now_ms,
@@ -177,7 +177,7 @@ int vxc_engine_receive(struct vxc_engine *engine, uint64_t now_ms,
                        const struct vxc_engine_message *message);
 
 /* A leader counts `peer` as responsive, although it has acknowledged nothing new. */
-void vxc_engine_note_contact(struct vxc_engine *engine, uint64_t now_ms, uint64_t peer);
+void vxc_engine_record_peer_contact(struct vxc_engine *engine, uint64_t now_ms, uint64_t peer);
 
 /* Transfers leadership to `id` (0 = the best voter). Nothing can be submitted until that succeeds
  * or an election timeout passes. Fails with VXC_ENOTPRIMARY, or VXC_EINVAL if the target is not
@@ -187,7 +187,7 @@ int vxc_engine_transfer(struct vxc_engine *engine, uint64_t now_ms, uint64_t id)
 /* The target of the transfer in progress; 0 = none. */
 uint64_t vxc_engine_transferee(const struct vxc_engine *engine);
 
-bool vxc_engine_has_handed_over(const struct vxc_engine *engine);
+bool vxc_engine_has_sent_timeout_now(const struct vxc_engine *engine);
 
 /* Turns a leader into a follower of the same term, without storing anything. The others elect a new
  * leader after their timeout. No effect on a non-leader or a sole voter. */
@@ -196,7 +196,7 @@ void vxc_engine_step_down(struct vxc_engine *engine, uint64_t now_ms);
 /* Replaces one call of vxc_engine_timeout(): a follower forgets its leader, so that it grants
  * votes, but does not campaign until its next timeout. Returns false, without effect, in any other
  * role. */
-bool vxc_engine_abstain(struct vxc_engine *engine, uint64_t now_ms);
+bool vxc_engine_skip_campaign(struct vxc_engine *engine, uint64_t now_ms);
 
 /* Makes a follower's election timeout expire now, so that it campaigns at the next timeout
  * event. */
@@ -222,7 +222,7 @@ uint64_t vxc_engine_commit_index(const struct vxc_engine *engine);
 uint64_t vxc_engine_last_index(const struct vxc_engine *engine);
 /* When vxc_engine_timeout() is due, on the monotonic clock. */
 uint64_t vxc_engine_timeout_ms(const struct vxc_engine *engine);
-bool vxc_engine_installing(const struct vxc_engine *engine);
+bool vxc_engine_is_installing_snapshot(const struct vxc_engine *engine);
 /* The index of the state on which the engine's log builds, as of the start or the last trim. */
 uint64_t vxc_engine_base_index(const struct vxc_engine *engine);
 /* Whether this is a leader with no transfer in progress, which accepts any command. */
@@ -244,7 +244,7 @@ bool vxc_engine_is_voter(const struct vxc_engine *engine);
 /* Whether this node is the only voter in both the committed and the newest configuration. */
 bool vxc_engine_is_sole_voter(const struct vxc_engine *engine);
 /* The indexes of the newest committed configuration and of the pending one (0 = none). */
-uint64_t vxc_engine_committed_configuration(const struct vxc_engine *engine);
-uint64_t vxc_engine_pending_configuration(const struct vxc_engine *engine);
+uint64_t vxc_engine_committed_config_index(const struct vxc_engine *engine);
+uint64_t vxc_engine_pending_config_index(const struct vxc_engine *engine);
 
 #endif

@@ -59,7 +59,7 @@ enum {
 };
 
 /* What a leader remembers of a member's responses. */
-struct vxc_engine_response {
+struct vxc_engine_member_responses {
     uint64_t id;
     uint64_t received_ms; /* time of the last response (G10) */
     /* the highest entry that the member has rejected since its last success (G12) */
@@ -82,7 +82,7 @@ struct vxc_engine {
     uint64_t transferee_id; /* transfer target that does not have the whole log yet; 0 = none */
     uint64_t transfer_deadline_ms; /* when that transfer is abandoned */
     /* indexed by position in the configuration */
-    struct vxc_engine_response responses[VXC_CONFIGURATION_MEMBERS_MAX];
+    struct vxc_engine_member_responses responses[VXC_CONFIGURATION_MEMBERS_MAX];
 };
 
 /* Feeds one event to libraft and carries out its updates, in the order given in engine.h. Only a
@@ -92,11 +92,12 @@ int vxc_engine_step(struct vxc_engine *engine, uint64_t now_ms, struct raft_even
 
 /* Starts the pending transfer once the transferee has the whole log, or abandons it at its deadline
  * (G7). */
-void vxc_engine_check_transferee(struct vxc_engine *engine, uint64_t now_ms);
+void vxc_engine_advance_pending_transfer(struct vxc_engine *engine, uint64_t now_ms);
 
 /* After the start event: gives libraft the terms of the older entries, from start->retained_index
  * on. */
-void vxc_engine_extend_trail(struct vxc_engine *engine, const struct vxc_engine_start *start);
+void vxc_engine_load_retained_terms(struct vxc_engine *engine,
+                                    const struct vxc_engine_start *start);
 
 /* Call before a leader's timeout event, so that libraft does not pause replication to a briefly
  * silent standby (G10). */

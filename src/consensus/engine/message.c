@@ -62,7 +62,8 @@ static struct vxc_engine_message convert_message(const struct raft_message *from
 
 /* Two candidates whose pre-votes cross would both pass and then split the vote. The one with the
  * higher id abandons its round, and starts the next at its timeout as usual. */
-static void track_election(struct vxc_engine *engine, const struct vxc_engine_message *sent)
+static void record_sent_vote_message(struct vxc_engine *engine,
+                                     const struct vxc_engine_message *sent)
 {
     if (sent->type == VXC_ENGINE_VOTE) {
         engine->requested_votes = !sent->vote.pre_vote;
@@ -82,7 +83,7 @@ void vxc_engine_send(struct vxc_engine *engine, const struct raft_update *update
     for (unsigned i = 0; i < update->messages.n; i++) {
         struct vxc_engine_message message = convert_message(&update->messages.batch[i]);
 
-        track_election(engine, &message);
+        record_sent_vote_message(engine, &message);
         engine->options.send(engine->options.data, &message);
     }
 }
@@ -141,7 +142,8 @@ static void deliver_append(struct vxc_engine *engine, uint64_t now_ms,
         void *batch = raft_malloc(1);
 
         received = vxc_calloc(count, sizeof *received);
-        vxc_need_memory(batch != NULL && received != NULL, "entries received from a peer");
+        vxc_exit_unless_allocated(batch != NULL && received != NULL,
+                                  "entries received from a peer");
         for (uint32_t i = 0; i < count; i++) {
             received[i].term = entries[i].term;
             received[i].type = (enum raft_entry_type)entries[i].type;
@@ -245,15 +247,15 @@ static void receive_append_result(struct vxc_engine *engine, uint64_t now_ms,
     out.append_entries_result.features = FEATURE_CAPACITY;
     out.append_entries_result.capacity = CAPACITY;
     receive(engine, now_ms, &out, message->peer, vxc_slice(NULL, 0));
-    vxc_engine_check_transferee(engine, now_ms);
+    vxc_engine_advance_pending_transfer(engine, now_ms);
 }
 
 /* G12: the engine steps back through a follower's conflicting entries one per round trip, which
  * takes minutes for a long tail between sites. Returns a last index that makes each step longer.
  * The follower ignores the entries that it is sent again. */
-static uint64_t skip_conflicts(const struct vxc_engine *engine,
-                               struct vxc_engine_response *response,
-                               const struct vxc_engine_message *message)
+static uint64_t accelerate_log_backtracking(const struct vxc_engine *engine,
+                                            struct vxc_engine_member_responses *response,
+                                            const struct vxc_engine_message *message)
 {
     const uint64_t rejected = message->append_result.rejected;
     const uint64_t last_index = message->append_result.last_index;
@@ -281,21 +283,21 @@ static void receive_response(struct vxc_engine *engine, uint64_t now_ms,
     const struct raft_configuration *members = &engine->raft.configuration;
 
     for (unsigned i = 0; i < members->n; i++) {
-        struct vxc_engine_response *response = &engine->responses[i];
+        struct vxc_engine_member_responses *response = &engine->responses[i];
 
         if (members->servers[i].id != message.peer) {
             continue;
         }
         if (response->id != message.peer) {
-            *response = (struct vxc_engine_response){.id = message.peer};
+            *response = (struct vxc_engine_member_responses){.id = message.peer};
         }
         response->received_ms = now_ms;
-        message.append_result.last_index = skip_conflicts(engine, response, &message);
+        message.append_result.last_index = accelerate_log_backtracking(engine, response, &message);
     }
     receive_append_result(engine, now_ms, &message);
 }
 
-void vxc_engine_note_contact(struct vxc_engine *engine, uint64_t now_ms, uint64_t peer)
+void vxc_engine_record_peer_contact(struct vxc_engine *engine, uint64_t now_ms, uint64_t peer)
 {
     struct vxc_engine_message repeated = {.peer = peer, .term = vxc_engine_term(engine)};
 
@@ -318,7 +320,7 @@ void vxc_engine_keep_standbys_pipelined(struct vxc_engine *engine, uint64_t now_
         if (member->role == RAFT_STANDBY && engine->responses[i].id == member->id &&
             now_ms < engine->responses[i].received_ms + engine->options.election_timeout_ms &&
             vxc_engine_match_index(engine, member->id) != 0 && !VXC_PLANTED(g10_standby_paused)) {
-            vxc_engine_note_contact(engine, now_ms, member->id);
+            vxc_engine_record_peer_contact(engine, now_ms, member->id);
         }
     }
 }
@@ -424,7 +426,8 @@ static int receive_snapshot(struct vxc_engine *engine, uint64_t now_ms,
     vxc_engine_decode_configuration(message->snapshot.configuration, &out.install_snapshot.conf);
     out.install_snapshot.data.base = raft_malloc(1); /* placeholder: the data bypasses libraft */
     out.install_snapshot.data.len = 1;
-    vxc_need_memory(out.install_snapshot.data.base != NULL, "a snapshot offered by a peer");
+    vxc_exit_unless_allocated(out.install_snapshot.data.base != NULL,
+                              "a snapshot offered by a peer");
     receive(engine, now_ms, &out, message->peer, message->snapshot.configuration);
     return 0;
 }

@@ -10,13 +10,14 @@
 #include "base/check.h"
 #include "base/memory.h"
 
-static unsigned record_count(const struct raft_trail *trail)
+static unsigned term_record_count(const struct raft_trail *trail)
 {
     return trail->size == 0 ? 0 : (trail->back + trail->size - trail->front) % trail->size;
 }
 
 /* The first index in [low, high] with the term of `high`. Terms never decrease. */
-static uint64_t first_of_term(const struct vxc_engine_start *start, uint64_t low, uint64_t high)
+static uint64_t first_index_of_term(const struct vxc_engine_start *start, uint64_t low,
+                                    uint64_t high)
 {
     const uint64_t term = start->term_of(start->data, high);
 
@@ -32,14 +33,14 @@ static uint64_t first_of_term(const struct vxc_engine_start *start, uint64_t low
     return low;
 }
 
-static void grow(struct raft_trail *trail)
+static void grow_term_ring(struct raft_trail *trail)
 {
-    const unsigned count = record_count(trail);
+    const unsigned count = term_record_count(trail);
     struct raft_trail grown = *trail;
 
     grown.size = 2 * trail->size;
     grown.records = raft_calloc(grown.size, sizeof *grown.records);
-    vxc_need_memory(grown.records != NULL, "the terms of the Raft log");
+    vxc_exit_unless_allocated(grown.records != NULL, "the terms of the Raft log");
     for (unsigned i = 0; i < count; i++) {
         grown.records[i] = trail->records[(trail->front + i) % trail->size];
     }
@@ -49,23 +50,23 @@ static void grow(struct raft_trail *trail)
     *trail = grown;
 }
 
-void vxc_engine_extend_trail(struct vxc_engine *engine, const struct vxc_engine_start *start)
+void vxc_engine_load_retained_terms(struct vxc_engine *engine, const struct vxc_engine_start *start)
 {
     struct raft_trail *trail = &engine->raft.trail;
 
     while (trail->offset >= start->retained_index) {
         const uint64_t term = start->term_of(start->data, trail->offset);
 
-        vxc_check(record_count(trail) > 0);
+        vxc_check(term_record_count(trail) > 0);
         if (trail->records[trail->front].term != term) {
-            if (record_count(trail) + 1 == trail->size) {
-                grow(trail);
+            if (term_record_count(trail) + 1 == trail->size) {
+                grow_term_ring(trail);
             }
             trail->front = (trail->front + trail->size - 1) % trail->size;
             trail->records[trail->front].index = trail->offset;
             trail->records[trail->front].term = term;
         }
-        trail->offset = first_of_term(start, start->retained_index, trail->offset) - 1;
+        trail->offset = first_index_of_term(start, start->retained_index, trail->offset) - 1;
     }
 }
 
@@ -77,7 +78,7 @@ void vxc_engine_on_entries_dropped(struct vxc_engine *engine, uint64_t first_ind
         return;
     }
     vxc_check(first_index <= trail->snapshot.index + 1);
-    while (record_count(trail) > 0 && trail->records[trail->front].index < first_index) {
+    while (term_record_count(trail) > 0 && trail->records[trail->front].index < first_index) {
         trail->front = (trail->front + 1) % trail->size;
     }
     trail->offset = first_index - 1;

@@ -75,9 +75,9 @@ enum vxc_admission vxc_admission_decide_entry(const struct vxc_admission_facts *
                : VXC_REJECT_LOG_FULL;
 }
 
-static enum vxc_admission decide_quota(const struct vxc_admission_facts *facts,
-                                       const struct vxc_admission_request *request,
-                                       uint64_t allowance)
+static enum vxc_admission decide_by_quota(const struct vxc_admission_facts *facts,
+                                          const struct vxc_admission_request *request,
+                                          uint64_t allowance)
 {
     const uint64_t needed = facts->quota_in_flight + request->quota_bytes;
 
@@ -91,8 +91,8 @@ static enum vxc_admission decide_quota(const struct vxc_admission_facts *facts,
     return facts->quota_in_flight != 0 || may_fit ? VXC_WAIT_QUOTA : VXC_REJECT_QUOTA;
 }
 
-static enum vxc_admission decide_growth(const struct vxc_admission_facts *facts,
-                                        const struct vxc_admission_request *request)
+static enum vxc_admission decide_growing_write(const struct vxc_admission_facts *facts,
+                                               const struct vxc_admission_request *request)
 {
     const enum vxc_space_verdict disk =
         facts->disk == NULL ? VXC_SPACE_FITS
@@ -107,11 +107,11 @@ static enum vxc_admission decide_growth(const struct vxc_admission_facts *facts,
     if (disk == VXC_SPACE_HELD) {
         return VXC_WAIT_SNAPSHOT;
     }
-    return disk == VXC_SPACE_WAIT ? VXC_WAIT_STATE_COMMIT : decide_quota(facts, request, 0);
+    return disk == VXC_SPACE_WAIT ? VXC_WAIT_STATE_COMMIT : decide_by_quota(facts, request, 0);
 }
 
-static enum vxc_admission decide_session(const struct vxc_admission_facts *facts,
-                                         const struct vxc_admission_request *request)
+static enum vxc_admission decide_session_write(const struct vxc_admission_facts *facts,
+                                               const struct vxc_admission_request *request)
 {
     const enum vxc_space_verdict disk =
         facts->disk == NULL
@@ -122,18 +122,19 @@ static enum vxc_admission decide_session(const struct vxc_admission_facts *facts
         facts->quorum_growth + request->state_bytes <= VXC_SESSION_ALLOWANCE_BYTES;
 
     if (disk == VXC_SPACE_FITS && quorum_has_space) {
-        return decide_quota(facts, request, facts->quota_allowance);
+        return decide_by_quota(facts, request, facts->quota_allowance);
     }
     if (facts->commit_failed) {
         return VXC_REJECT_DISK_FULL;
     }
     /* A session write that exceeds the space reserved for sessions is treated like any growing
      * write. */
-    return disk == VXC_SPACE_WAIT ? VXC_WAIT_STATE_COMMIT : decide_growth(facts, request);
+    return disk == VXC_SPACE_WAIT ? VXC_WAIT_STATE_COMMIT : decide_growing_write(facts, request);
 }
 
 /* An entry too large for any log segment would block all later ones, including deletes. */
-static enum vxc_admission decide_size(const struct vxc_admission_facts *facts, uint64_t bytes)
+static enum vxc_admission decide_by_entry_size(const struct vxc_admission_facts *facts,
+                                               uint64_t bytes)
 {
     if (facts->log.entry_max == 0 || bytes <= facts->log.entry_max) {
         return VXC_ACCEPT;
@@ -162,20 +163,21 @@ enum vxc_admission vxc_admission_decide(const struct vxc_admission_facts *facts,
     }
     decision = vxc_admission_decide_entry(facts, write_class, request->entry_bytes);
     if (decision == VXC_ACCEPT && write_class == VXC_WRITE_GROWTH) {
-        decision = decide_growth(facts, request);
+        decision = decide_growing_write(facts, request);
     } else if (decision == VXC_ACCEPT && write_class == VXC_WRITE_SESSION) {
-        decision = decide_session(facts, request);
+        decision = decide_session_write(facts, request);
     }
     if (decision == VXC_ACCEPT && write_class != VXC_WRITE_REMOVAL && facts->backlog_full) {
         return facts->commit_failed ? VXC_REJECT_DISK_FULL : VXC_WAIT_COMMIT_BACKLOG;
     }
-    return decision == VXC_ACCEPT ? decide_size(facts, request->single_entry_bytes) : decision;
+    return decision == VXC_ACCEPT ? decide_by_entry_size(facts, request->single_entry_bytes)
+                                  : decision;
 }
 
-enum vxc_shortage vxc_admission_quorum(const enum vxc_shortage *reports, uint32_t reachable,
-                                       uint32_t voters)
+enum vxc_resource_shortage vxc_admission_quorum_shortage(const enum vxc_resource_shortage *reports,
+                                                         uint32_t reachable, uint32_t voters)
 {
-    enum vxc_shortage shortage = VXC_SHORTAGE_NONE;
+    enum vxc_resource_shortage shortage = VXC_SHORTAGE_NONE;
 
     for (uint32_t count = 0;; shortage++) {
         for (uint32_t i = 0; i < reachable; i++) {

@@ -42,13 +42,13 @@ struct vxc_admission_info {
 
 extern const struct vxc_admission_info vxc_admissions[VXC_ADMISSION_COUNT];
 
-static inline bool vxc_admission_waits(enum vxc_admission decision)
+static inline bool vxc_admission_is_wait(enum vxc_admission decision)
 {
     return vxc_admissions[decision].code == VXC_EBUSY;
 }
 
 /* What a member lacks, in order of severity. */
-enum vxc_shortage {
+enum vxc_resource_shortage {
     VXC_SHORTAGE_NONE,
     VXC_SHORTAGE_HEADROOM, /* the member can store only entries that do not grow the state */
     VXC_SHORTAGE_MEMORY,   /* the member cannot store entries, for lack of memory */
@@ -69,7 +69,7 @@ struct vxc_admission_facts {
     bool reclaim_pending;             /* earlier writes may still free space */
 
     /* the worst resource shortage within the best-off majority of the voters */
-    enum vxc_shortage quorum;
+    enum vxc_resource_shortage quorum;
     uint64_t quorum_growth; /* bytes that the state has grown since the `quorum` shortage began */
 
     uint64_t quota_left;        /* bytes; UINT64_MAX without a quota */
@@ -97,7 +97,7 @@ enum vxc_admission vxc_admission_decide_entry(const struct vxc_admission_facts *
 
 /* The least severe shortage that a majority of `voters` does not exceed. `reports` has the shortage
  * of each reachable voter. If those are not a majority, returns the most severe report. */
-enum vxc_shortage vxc_admission_quorum(const enum vxc_shortage *reports, uint32_t reachable,
-                                       uint32_t voters);
+enum vxc_resource_shortage vxc_admission_quorum_shortage(const enum vxc_resource_shortage *reports,
+                                                         uint32_t reachable, uint32_t voters);
 
 #endif

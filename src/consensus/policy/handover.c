@@ -10,7 +10,7 @@
 /* ---- the order of the followers ---- */
 
 /* Lower is better. */
-static unsigned rank_of(const struct vxc_handover_follower *follower)
+static unsigned transferee_rank(const struct vxc_handover_follower *follower)
 {
     const bool is_far_behind = follower->is_far_behind && !VXC_PLANTED(handover_ignores_lag);
     const bool has_resigned = follower->report.resigned_for != VXC_UNIMPAIRED &&
@@ -19,11 +19,12 @@ static unsigned rank_of(const struct vxc_handover_follower *follower)
     return 4 * (unsigned)follower->report.impairment + (is_far_behind ? 2 : 0) + has_resigned;
 }
 
-static bool precedes(const struct vxc_handover_facts *facts, const struct vxc_handover_follower *a,
-                     const struct vxc_handover_follower *b)
+static bool is_better_transferee(const struct vxc_handover_facts *facts,
+                                 const struct vxc_handover_follower *a,
+                                 const struct vxc_handover_follower *b)
 {
-    if (rank_of(a) != rank_of(b)) {
-        return rank_of(a) < rank_of(b);
+    if (transferee_rank(a) != transferee_rank(b)) {
+        return transferee_rank(a) < transferee_rank(b);
     }
     if (a->match_index != b->match_index && !VXC_PLANTED(handover_ignores_log_length)) {
         return a->match_index > b->match_index;
@@ -36,7 +37,7 @@ static bool precedes(const struct vxc_handover_facts *facts, const struct vxc_ha
 
 /* ---- the comparison with the primary ---- */
 
-static bool is_faster(uint64_t follower_ms, uint64_t primary_ms)
+static bool is_much_faster_than_primary(uint64_t follower_ms, uint64_t primary_ms)
 {
     return follower_ms * VXC_HANDOVER_SPEEDUP_MIN < primary_ms ||
            VXC_PLANTED(handover_without_comparison);
@@ -61,12 +62,13 @@ static bool has_faster_log(const struct vxc_handover_facts *facts,
         return false;
     }
     if (facts->log_ms >= facts->slow_ms) {
-        return is_faster(log_ms, facts->log_ms);
+        return is_much_faster_than_primary(log_ms, facts->log_ms);
     }
     /* If the primary's disk only limits throughput, require twice the duration and twice the
      * speedup, because writes pile up at the slowest of several similar disks. */
     return (facts->impaired_ms >= facts->hang_ms || VXC_PLANTED(handover_for_throughput_early)) &&
-           is_faster(log_ms, facts->log_ms / (VXC_PLANTED(handover_for_small_gain) ? 1 : 2));
+           is_much_faster_than_primary(log_ms, facts->log_ms /
+                                                   (VXC_PLANTED(handover_for_small_gain) ? 1 : 2));
 }
 
 static bool has_faster_commits(const struct vxc_handover_facts *facts,
@@ -79,7 +81,8 @@ static bool has_faster_commits(const struct vxc_handover_facts *facts,
     if (follower->lacks_report && !VXC_PLANTED(handover_without_report)) {
         return facts->state_hangs;
     }
-    return is_faster(vxc_max_u64(follower->report.commit_ms, apply_ms), facts->commit_ms);
+    return is_much_faster_than_primary(vxc_max_u64(follower->report.commit_ms, apply_ms),
+                                       facts->commit_ms);
 }
 
 static bool has_faster_apply(const struct vxc_handover_facts *facts,
@@ -91,14 +94,16 @@ static bool has_faster_apply(const struct vxc_handover_facts *facts,
                                   facts->apply_ms < facts->commit_ms + facts->slow_ms &&
                                   !VXC_PLANTED(handover_blames_apply_for_commit);
 
-    return is_due_to_commit ? has_faster_commits(facts, follower)
-                            : is_faster(follower->report.apply_ms, facts->apply_ms);
+    return is_due_to_commit
+               ? has_faster_commits(facts, follower)
+               : is_much_faster_than_primary(follower->report.apply_ms, facts->apply_ms);
 }
 
-static bool is_better(const struct vxc_handover_facts *facts,
-                      const struct vxc_handover_follower *follower, enum vxc_impairment impairment)
+static bool is_free_of_impairment(const struct vxc_handover_facts *facts,
+                                  const struct vxc_handover_follower *follower,
+                                  enum vxc_impairment impairment)
 {
-    const struct vxc_peer_report *report = &follower->report;
+    const struct vxc_peer_health_report *report = &follower->report;
     const bool has_report = !follower->lacks_report;
     const bool is_held_off =
         report->resigned_for == impairment && !VXC_PLANTED(handover_trial_is_reversed);
@@ -108,7 +113,7 @@ static bool is_better(const struct vxc_handover_facts *facts,
         return follower->has_stranded_clients && !is_held_off;
     case VXC_IMPAIRED_REPLICATION:
         return has_report && report->impairment == VXC_UNIMPAIRED && !is_held_off &&
-               is_faster(report->log_ms, facts->quorum_ms);
+               is_much_faster_than_primary(report->log_ms, facts->quorum_ms);
     case VXC_IMPAIRED_APPLY:
         return has_report && has_faster_apply(facts, follower);
     case VXC_IMPAIRED_STATE:
@@ -142,8 +147,8 @@ static const struct vxc_handover_follower *find_transferee(const struct vxc_hand
     for (uint32_t i = 0; i < facts->follower_count; i++) {
         const struct vxc_handover_follower *follower = &facts->followers[i];
 
-        if (is_better(facts, follower, impairment)) {
-            best = best == NULL || precedes(facts, follower, best) ? follower : best;
+        if (is_free_of_impairment(facts, follower, impairment)) {
+            best = best == NULL || is_better_transferee(facts, follower, best) ? follower : best;
             count++;
         }
     }
@@ -152,7 +157,7 @@ static const struct vxc_handover_follower *find_transferee(const struct vxc_hand
 
 /* ---- the decision ---- */
 
-static bool is_due(const struct vxc_handover_facts *facts)
+static bool is_handover_due(const struct vxc_handover_facts *facts)
 {
     /* Writes pause during an attempt, so one that has failed is not repeated at once. */
     if (facts->previous.is_in_this_term && facts->previous.age_ms < facts->hang_ms &&
@@ -165,8 +170,8 @@ static bool is_due(const struct vxc_handover_facts *facts)
 }
 
 /* The transferee must be unimpaired, unless the primary cannot write at all. */
-static bool is_acceptable(const struct vxc_handover_facts *facts,
-                          const struct vxc_peer_report *report)
+static bool is_acceptable_transferee(const struct vxc_handover_facts *facts,
+                                     const struct vxc_peer_health_report *report)
 {
     if (facts->log_hangs) {
         return true;
@@ -185,17 +190,19 @@ uint64_t vxc_handover_decide(const struct vxc_handover_facts *facts)
 {
     const struct vxc_handover_follower *transferee;
 
-    if (facts->impairment == VXC_UNIMPAIRED || !is_due(facts) ||
+    if (facts->impairment == VXC_UNIMPAIRED || !is_handover_due(facts) ||
         VXC_PLANTED(limited_impaired_primary_stays) ||
         (VXC_PLANTED(hung_primary_stays) && facts->impairment == VXC_IMPAIRED_LOG) ||
         (VXC_PLANTED(stalled_primary_stays) && facts->impairment == VXC_IMPAIRED_STATE)) {
         return 0;
     }
     transferee = find_transferee(facts, facts->impairment);
-    return transferee != NULL && is_acceptable(facts, &transferee->report) ? transferee->id : 0;
+    return transferee != NULL && is_acceptable_transferee(facts, &transferee->report)
+               ? transferee->id
+               : 0;
 }
 
-uint64_t vxc_handover_hold_ms(const struct vxc_handover_facts *facts)
+uint64_t vxc_handover_cooldown_ms(const struct vxc_handover_facts *facts)
 {
     const struct vxc_handover_attempt *previous = &facts->previous;
     const bool is_repeated = previous->reason == facts->impairment &&
@@ -206,7 +213,7 @@ uint64_t vxc_handover_hold_ms(const struct vxc_handover_facts *facts)
                             is_repeated ? previous->hold_ms : 0);
 }
 
-bool vxc_handover_can_provide_space(const struct vxc_handover_facts *facts)
+bool vxc_handover_would_fix_shortage(const struct vxc_handover_facts *facts)
 {
     const struct vxc_handover_follower *transferee = find_transferee(facts, VXC_IMPAIRED_SPACE);
 

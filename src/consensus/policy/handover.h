@@ -25,7 +25,7 @@
 /* A reachable voter other than the primary. */
 struct vxc_handover_follower {
     uint64_t id;
-    struct vxc_peer_report report;
+    struct vxc_peer_health_report report;
     /* The follower has sent no report in this term, as before release 0.4.0. `report` is then zero,
      * except for an impairment that the primary knows from other messages. */
     bool lacks_report;
@@ -67,10 +67,10 @@ struct vxc_handover_facts {
 uint64_t vxc_handover_decide(const struct vxc_handover_facts *facts);
 
 /* How long after this transfer the member avoids becoming the primary again. */
-uint64_t vxc_handover_hold_ms(const struct vxc_handover_facts *facts);
+uint64_t vxc_handover_cooldown_ms(const struct vxc_handover_facts *facts);
 
 /* Whether a primary without space will transfer its role if the shortage lasts. */
-bool vxc_handover_can_provide_space(const struct vxc_handover_facts *facts);
+bool vxc_handover_would_fix_shortage(const struct vxc_handover_facts *facts);
 
 /* The best follower for a transfer without a target, as at shutdown; 0 = none is reachable. */
 uint64_t vxc_handover_best_follower(const struct vxc_handover_facts *facts);

@@ -18,8 +18,8 @@ static void list_ids(const struct vxc_configuration *configuration, char *out, s
     }
 }
 
-int vxc_membership_not_found(const struct vxc_configuration *configuration, uint64_t id,
-                             struct vxc_error *err)
+int vxc_membership_not_found_error(const struct vxc_configuration *configuration, uint64_t id,
+                                   struct vxc_error *err)
 {
     char list[LIST_SIZE];
 
@@ -95,7 +95,7 @@ static int plan_promote(const struct vxc_membership_view *view, uint64_t id,
     uint64_t match_index;
 
     if (at < 0) {
-        return vxc_membership_not_found(next, id, err);
+        return vxc_membership_not_found_error(next, id, err);
     }
     if (next->members[at].role == VXC_MEMBER_VOTER) {
         return vxc_error_set(err, VXC_EEXISTS, "member %" PRIu64 " is already a voter", id);
@@ -125,7 +125,7 @@ static int plan_demote_or_remove(const struct vxc_membership_view *view, bool is
     bool voter;
 
     if (at < 0) {
-        return vxc_membership_not_found(next, id, err);
+        return vxc_membership_not_found_error(next, id, err);
     }
     if (id == view->self) {
         return vxc_error_set(

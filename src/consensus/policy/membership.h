@@ -44,7 +44,7 @@ int vxc_membership_plan(const struct vxc_membership_view *view, enum vxc_members
                         uint64_t id, struct vxc_configuration *next, struct vxc_error *err);
 
 /* Returns VXC_ENOTFOUND for an id that is not a member, with a message that lists the members. */
-int vxc_membership_not_found(const struct vxc_configuration *configuration, uint64_t id,
-                             struct vxc_error *err);
+int vxc_membership_not_found_error(const struct vxc_configuration *configuration, uint64_t id,
+                                   struct vxc_error *err);
 
 #endif

@@ -5,11 +5,11 @@
 #include <assert.h>
 #include <string.h>
 
-static_assert((int)VXC_INTENDED_MEMBERS_MAX == (int)VXC_CONFIGURATION_MEMBERS_MAX,
+static_assert((int)VXC_INTENDED_TOPOLOGY_MEMBERS_MAX == (int)VXC_CONFIGURATION_MEMBERS_MAX,
               "one for each member");
 
 /* The number of voters in `site`, or in all sites if it is NULL. */
-static uint32_t count_voters(const struct vxc_placement *p, const char *site)
+static uint32_t count_voters(const struct vxc_placement_members *p, const char *site)
 {
     uint32_t count = 0;
 
@@ -19,7 +19,8 @@ static uint32_t count_voters(const struct vxc_placement *p, const char *site)
     return count;
 }
 
-static const struct vxc_placed_member *find_member(const struct vxc_placement *p, uint64_t id)
+static const struct vxc_placed_member *find_member(const struct vxc_placement_members *p,
+                                                   uint64_t id)
 {
     for (const struct vxc_placed_member *m = p->members; m < p->members + p->count; m++) {
         if (m->id == id) {
@@ -30,13 +31,14 @@ static const struct vxc_placed_member *find_member(const struct vxc_placement *p
 }
 
 /* The --expect of the reachable voters; 0 if none has one. *agree: all their values are equal. */
-static uint32_t expected_voters(const struct vxc_placement *p, bool *agree)
+static uint32_t expected_voters(const struct vxc_placement_members *p, bool *agree)
 {
     uint32_t expect = 0;
 
     *agree = true;
     for (const struct vxc_placed_member *m = p->members; m < p->members + p->count; m++) {
-        if (m->is_voter && m->is_up && m->expect != 0 && m->expect <= VXC_INTENDED_MEMBERS_MAX) {
+        if (m->is_voter && m->is_up && m->expect != 0 &&
+            m->expect <= VXC_INTENDED_TOPOLOGY_MEMBERS_MAX) {
             *agree = *agree && (expect == 0 || expect == m->expect);
             expect = m->expect;
         }
@@ -62,7 +64,8 @@ static void drop_site(struct vxc_intended_topology *t, uint32_t at)
 
 /* ---- reconciling with the current members ---- */
 
-static void forget_promoted(const struct vxc_placement *p, struct vxc_intended_topology *t)
+static void prune_demoted_list(const struct vxc_placement_members *p,
+                               struct vxc_intended_topology *t)
 {
     uint32_t kept = 0;
 
@@ -76,7 +79,7 @@ static void forget_promoted(const struct vxc_placement *p, struct vxc_intended_t
     t->demoted_count = kept;
 }
 
-static bool has_voter_in_voting_site(const struct vxc_placement *p,
+static bool has_voter_in_voting_site(const struct vxc_placement_members *p,
                                      const struct vxc_intended_topology *t)
 {
     for (uint32_t i = 0; i < t->site_count; i++) {
@@ -88,7 +91,8 @@ static bool has_voter_in_voting_site(const struct vxc_placement *p,
 }
 
 /* Recounts the voters per site in `t`, and keeps as many of its earlier vacancies as fit. */
-static void place_voters(const struct vxc_placement *p, struct vxc_intended_topology *t)
+static void assign_voters_to_sites(const struct vxc_placement_members *p,
+                                   struct vxc_intended_topology *t)
 {
     const struct vxc_intended_topology before = *t;
     const uint32_t voters = count_voters(p, NULL);
@@ -98,14 +102,14 @@ static void place_voters(const struct vxc_placement *p, struct vxc_intended_topo
     t->site_count = 0;
     for (const struct vxc_placed_member *m = p->members; m < p->members + p->count; m++) {
         if (m->is_voter && m->site[0] != '\0') {
-            vxc_intended_add_voter(t, m->site);
+            vxc_intended_topology_add_voter(t, m->site);
         }
     }
     for (uint32_t i = 0; keeps_sites && i < before.site_count; i++) {
         const struct vxc_voting_site *site = &before.sites[i];
-        const uint32_t at = vxc_intended_find_site(t, site->name);
+        const uint32_t at = vxc_intended_topology_find_site(t, site->name);
 
-        if (at == VXC_INTENDED_MEMBERS_MAX) {
+        if (at == VXC_INTENDED_TOPOLOGY_MEMBERS_MAX) {
             continue;
         }
         if (at == t->site_count) {
@@ -118,7 +122,7 @@ static void place_voters(const struct vxc_placement *p, struct vxc_intended_topo
     }
 }
 
-void vxc_placement_reconcile(const struct vxc_placement *p, struct vxc_intended_topology *t)
+void vxc_placement_reconcile(const struct vxc_placement_members *p, struct vxc_intended_topology *t)
 {
     const uint32_t voters = count_voters(p, NULL);
     const uint32_t in_target =
@@ -144,19 +148,19 @@ void vxc_placement_reconcile(const struct vxc_placement *p, struct vxc_intended_
     if (expect == 0 || t->voters == 0) {
         t->voters = (uint32_t)vxc_max_u64(t->voters, voters);
     }
-    forget_promoted(p, t);
-    place_voters(p, t);
+    prune_demoted_list(p, t);
+    assign_voters_to_sites(p, t);
 }
 
 /* ---- an operator's change ---- */
 
-static void demote(const struct vxc_placement *p, const struct vxc_placed_member *m,
+static void demote(const struct vxc_placement_members *p, const struct vxc_placed_member *m,
                    struct vxc_intended_topology *t)
 {
-    const uint32_t at = vxc_intended_find_site(t, m->site);
+    const uint32_t at = vxc_intended_topology_find_site(t, m->site);
     const uint32_t remaining = count_voters(p, m->site) - m->is_voter;
 
-    forget_promoted(p, t);
+    prune_demoted_list(p, t);
     if (!is_demoted(t, m->id)) {
         t->demoted[t->demoted_count++] = (uint32_t)m->id;
     }
@@ -168,15 +172,16 @@ static void demote(const struct vxc_placement *p, const struct vxc_placed_member
     }
 }
 
-void vxc_placement_change(const struct vxc_placement *p, enum vxc_membership_change change,
-                          uint64_t id, const char *target, struct vxc_intended_topology *t)
+void vxc_placement_apply_member_change(const struct vxc_placement_members *p,
+                                       enum vxc_membership_change change, uint64_t id,
+                                       const char *target, struct vxc_intended_topology *t)
 {
     const struct vxc_placed_member *m = find_member(p, id);
     const uint32_t others = count_voters(p, NULL) - 1;
     bool agree;
 
     if (target[0] != '\0') {
-        vxc_site_copy(t->switchover_target, vxc_slice_of_string(target));
+        vxc_site_name_copy(t->switchover_target, vxc_slice_of_string(target));
         return;
     }
     if (m == NULL) {
@@ -200,12 +205,12 @@ void vxc_placement_change(const struct vxc_placement *p, enum vxc_membership_cha
 
 /* Whether a voting site with fewer than `voters` voters has a standby that discovery can
  * promote. */
-static bool has_better_standby(const struct vxc_placement *p, const struct vxc_intended_topology *t,
-                               uint32_t voters)
+static bool has_standby_in_smaller_site(const struct vxc_placement_members *p,
+                                        const struct vxc_intended_topology *t, uint32_t voters)
 {
     for (const struct vxc_placed_member *m = p->members; m < p->members + p->count; m++) {
         if (!m->is_voter && m->is_up && m->expect != 0 && !is_demoted(t, m->id) &&
-            vxc_intended_find_site(t, m->site) < t->site_count &&
+            vxc_intended_topology_find_site(t, m->site) < t->site_count &&
             count_voters(p, m->site) < voters) {
             return true;
         }
@@ -213,8 +218,8 @@ static bool has_better_standby(const struct vxc_placement *p, const struct vxc_i
     return false;
 }
 
-bool vxc_placement_has_vacancy(const struct vxc_placement *p, const struct vxc_intended_topology *t,
-                               uint64_t id)
+bool vxc_placement_has_vacancy(const struct vxc_placement_members *p,
+                               const struct vxc_intended_topology *t, uint64_t id)
 {
     const struct vxc_placed_member *m = find_member(p, id);
     uint32_t taken = count_voters(p, "");
@@ -226,7 +231,7 @@ bool vxc_placement_has_vacancy(const struct vxc_placement *p, const struct vxc_i
     if (t->switchover_target[0] != '\0') {
         return strcmp(m->site, t->switchover_target) == 0;
     }
-    at = vxc_intended_find_site(t, m->site);
+    at = vxc_intended_topology_find_site(t, m->site);
     if (at == t->site_count) {
         return false;
     }
@@ -234,5 +239,5 @@ bool vxc_placement_has_vacancy(const struct vxc_placement *p, const struct vxc_i
         taken += t->sites[i].voters;
     }
     return count_voters(p, m->site) < t->sites[at].voters ||
-           (taken < t->voters && !has_better_standby(p, t, t->sites[at].voters));
+           (taken < t->voters && !has_standby_in_smaller_site(p, t, t->sites[at].voters));
 }

@@ -14,7 +14,7 @@
 #include "consensus/policy/membership.h"
 #include "fsm/cluster/intended.h"
 
-struct vxc_placement {
+struct vxc_placement_members {
     uint32_t count;
     struct vxc_placed_member {
         uint64_t id;
@@ -26,16 +26,17 @@ struct vxc_placement {
 };
 
 /* Updates the intended topology to fit the members of a committed configuration. */
-void vxc_placement_reconcile(const struct vxc_placement *placement,
+void vxc_placement_reconcile(const struct vxc_placement_members *placement,
                              struct vxc_intended_topology *intended);
 
 /* Updates the intended topology for a membership change that is about to be made. `target` is the
  * target site if the change is part of a switchover, or "". */
-void vxc_placement_change(const struct vxc_placement *placement, enum vxc_membership_change change,
-                          uint64_t id, const char *target, struct vxc_intended_topology *intended);
+void vxc_placement_apply_member_change(const struct vxc_placement_members *placement,
+                                       enum vxc_membership_change change, uint64_t id,
+                                       const char *target, struct vxc_intended_topology *intended);
 
 /* Whether this standby may be promoted without an operator. */
-bool vxc_placement_has_vacancy(const struct vxc_placement *placement,
+bool vxc_placement_has_vacancy(const struct vxc_placement_members *placement,
                                const struct vxc_intended_topology *intended, uint64_t id);
 
 #endif

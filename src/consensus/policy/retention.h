@@ -19,7 +19,7 @@ struct vxc_replica;
 /* Reports the newest backup to a replica with has_backups, which retains as much as it can until
  * the first call. `index` is the backup's last entry; 0 = none. Retention leaves `space_bytes` of
  * the disk free for the next backup. */
-void vxc_replica_set_backup(struct vxc_replica *replica, uint64_t index, uint64_t space_bytes);
+void vxc_replica_set_last_backup(struct vxc_replica *replica, uint64_t index, uint64_t space_bytes);
 
 /* Bytes of log retained below the base, excluding the one segment that is always kept. */
 uint64_t vxc_replica_retained_bytes(const struct vxc_replica *replica);

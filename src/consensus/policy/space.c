@@ -30,7 +30,7 @@ static uint64_t saturating_sub(uint64_t a, uint64_t b)
 }
 
 /* Bytes that the state file must leave free. */
-static uint64_t claimed_bytes(const struct vxc_space *space, uint64_t margin)
+static uint64_t reserved_free_bytes(const struct vxc_space *space, uint64_t margin)
 {
     return saturating_sub(LOG_SEGMENTS * space->segment, space->log) + VXC_DISK_FLOOR_BYTES +
            margin;
@@ -39,12 +39,12 @@ static uint64_t claimed_bytes(const struct vxc_space *space, uint64_t margin)
 static uint64_t growth_limit_on_disk(const struct vxc_space *space, uint64_t margin)
 {
     return space->state.preallocated +
-           saturating_sub(space->state.disk_free, claimed_bytes(space, margin));
+           saturating_sub(space->state.disk_free, reserved_free_bytes(space, margin));
 }
 
 /* Space by which the state file can grow, with `margin` left on the file system. The map is small
  * only where address space is: under `ulimit -v`, under gVisor and in the portable node. */
-static uint64_t growth_limit(const struct vxc_space *space, uint64_t margin)
+static uint64_t state_file_growth_limit(const struct vxc_space *space, uint64_t margin)
 {
     return space->state.map_free == 0
                ? growth_limit_on_disk(space, margin)
@@ -52,18 +52,18 @@ static uint64_t growth_limit(const struct vxc_space *space, uint64_t margin)
 }
 
 /* A primary stops accepting growth this many bytes earlier than a follower. */
-static uint64_t primary_margin(const struct vxc_space *space)
+static uint64_t primary_extra_margin_bytes(const struct vxc_space *space)
 {
     return space->segment / 2;
 }
 
 static uint64_t available_bytes(const struct vxc_space *space, uint64_t margin)
 {
-    return space->state.reusable + growth_limit(space, margin);
+    return space->state.reusable + state_file_growth_limit(space, margin);
 }
 
 /* Bytes of new pages for the backlog, without the copies of changed ones. */
-static uint64_t growth_of(const struct vxc_space_backlog *backlog)
+static uint64_t backlog_growth_bytes(const struct vxc_space_backlog *backlog)
 {
     return ROW_FACTOR * backlog->row_bytes + ENTRY_FACTOR * backlog->entry_bytes;
 }
@@ -74,16 +74,17 @@ static bool has_consecutive_pages(const struct vxc_space *space, uint64_t extra,
                                   uint64_t size)
 {
     const uint64_t consecutive =
-        vxc_max_u64(growth_limit(space, 0) + extra, space->state.contiguous);
+        vxc_max_u64(state_file_growth_limit(space, 0) + extra, space->state.contiguous);
 
     return size <= space->state.page_size / 2 ||
            consecutive >= pending + size + space->state.reserve / OVERDRAFT_DIVISOR;
 }
 
 /* Whether `size` bytes fit in addition to `pending`, with `extra` more bytes available. */
-static bool fits(const struct vxc_space *space, uint64_t extra, uint64_t pending, uint64_t size)
+static bool write_fits(const struct vxc_space *space, uint64_t extra, uint64_t pending,
+                       uint64_t size)
 {
-    return available_bytes(space, primary_margin(space)) + extra >=
+    return available_bytes(space, primary_extra_margin_bytes(space)) + extra >=
                space->state.reserve + pending + size &&
            has_consecutive_pages(space, extra, pending, size);
 }
@@ -91,7 +92,7 @@ static bool fits(const struct vxc_space *space, uint64_t extra, uint64_t pending
 /* Whether a session write fits, using part of the space reserved for deletes. Only the preallocated
  * part counts, since another program may fill the disk. That part may consist of scattered free
  * pages, which suffice for a commit's page copies, so no margin is kept at the end of the file. */
-static bool session_fits(const struct vxc_space *space, uint64_t pending, uint64_t size)
+static bool session_write_fits(const struct vxc_space *space, uint64_t pending, uint64_t size)
 {
     const uint64_t reserve = vxc_min_u64(space->state.reserve, VXC_STATE_RESERVE_MAX);
     const uint64_t every_page = space->state.live + pending + size + VXC_DISK_HYSTERESIS_BYTES;
@@ -99,12 +100,12 @@ static bool session_fits(const struct vxc_space *space, uint64_t pending, uint64
 
     return available_bytes(space, 0) >= for_deletes + pending + size &&
            (has_consecutive_pages(space, 0, pending, size) ||
-            growth_limit(space, 0) >= pending + SESSION_VALUE_DIVISOR * size);
+            state_file_growth_limit(space, 0) >= pending + SESSION_VALUE_DIVISOR * size);
 }
 
 /* Few pinned pages are reported as 0: aborting snapshots for them would free little, and prevent
  * backups of a full disk. */
-uint64_t vxc_space_pinned(const struct vxc_space *space)
+uint64_t vxc_space_snapshot_pinned_bytes(const struct vxc_space *space)
 {
     return space->state.pinned > space->state.reserve / OVERDRAFT_DIVISOR ? space->state.pinned : 0;
 }
@@ -113,20 +114,22 @@ enum vxc_space_verdict vxc_space_check(const struct vxc_space *space,
                                        const struct vxc_space_backlog *backlog, uint64_t size)
 {
     const uint64_t copies = vxc_min_u64(backlog->rows * space->state.page_size, space->state.live);
-    const uint64_t pending =
-        saturating_sub(copies + growth_of(backlog), space->state.reserve / OVERDRAFT_DIVISOR);
+    const uint64_t pending = saturating_sub(copies + backlog_growth_bytes(backlog),
+                                            space->state.reserve / OVERDRAFT_DIVISOR);
     const uint64_t log_excess =
         space->log_dropped +
         (space->log_can_shrink ? saturating_sub(space->log, LOG_SEGMENTS * space->segment) : 0);
 
-    if (fits(space, 0, pending, size) && fits(space, 0, VXC_DISK_HYSTERESIS_BYTES, size)) {
+    if (write_fits(space, 0, pending, size) &&
+        write_fits(space, 0, VXC_DISK_HYSTERESIS_BYTES, size)) {
         return VXC_SPACE_FITS;
     }
-    if (fits(space, space->log_is_held ? space->log_dropped : log_excess, VXC_DISK_HYSTERESIS_BYTES,
-             size)) {
+    if (write_fits(space, space->log_is_held ? space->log_dropped : log_excess,
+                   VXC_DISK_HYSTERESIS_BYTES, size)) {
         return VXC_SPACE_WAIT;
     }
-    return fits(space, log_excess + vxc_space_pinned(space), VXC_DISK_HYSTERESIS_BYTES, size) &&
+    return write_fits(space, log_excess + vxc_space_snapshot_pinned_bytes(space),
+                      VXC_DISK_HYSTERESIS_BYTES, size) &&
                    !VXC_PLANTED(space_snapshot_rejects_writes)
                ? VXC_SPACE_HELD
                : VXC_SPACE_FULL;
@@ -137,10 +140,11 @@ enum vxc_space_verdict vxc_space_check_session(const struct vxc_space *space,
                                                uint64_t size)
 {
     /* Reject slightly before the limit; otherwise every write near it would force a commit. */
-    if (!session_fits(space, VXC_DISK_HYSTERESIS_BYTES, size)) {
+    if (!session_write_fits(space, VXC_DISK_HYSTERESIS_BYTES, size)) {
         return VXC_SPACE_FULL;
     }
-    return session_fits(space, growth_of(backlog), size) ? VXC_SPACE_FITS : VXC_SPACE_WAIT;
+    return session_write_fits(space, backlog_growth_bytes(backlog), size) ? VXC_SPACE_FITS
+                                                                          : VXC_SPACE_WAIT;
 }
 
 bool vxc_space_follower_can_store(const struct vxc_space *space,
@@ -154,36 +158,37 @@ bool vxc_space_follower_can_store(const struct vxc_space *space,
 uint64_t vxc_space_state_bytes(const struct vxc_space *space,
                                const struct vxc_space_backlog *backlog)
 {
-    return space->state.live + growth_of(backlog);
+    return space->state.live + backlog_growth_bytes(backlog);
 }
 
 uint64_t vxc_space_headroom(const struct vxc_space *space)
 {
-    return saturating_sub(available_bytes(space, primary_margin(space)),
+    return saturating_sub(available_bytes(space, primary_extra_margin_bytes(space)),
                           space->state.reserve + VXC_DISK_HYSTERESIS_BYTES);
 }
 
 uint64_t vxc_space_shortfall(const struct vxc_space *space)
 {
-    return saturating_sub(claimed_bytes(space, primary_margin(space)) + space->state.reserve +
-                              VXC_DISK_HYSTERESIS_BYTES,
+    return saturating_sub(reserved_free_bytes(space, primary_extra_margin_bytes(space)) +
+                              space->state.reserve + VXC_DISK_HYSTERESIS_BYTES,
                           space->state.disk_free + space->state.preallocated +
                               space->state.reusable);
 }
 
-bool vxc_space_is_limited_by_map(const struct vxc_space *space)
+bool vxc_space_is_limited_by_lmdb_map(const struct vxc_space *space)
 {
-    const uint64_t margin = primary_margin(space);
+    const uint64_t margin = primary_extra_margin_bytes(space);
 
-    return growth_limit(space, margin) < growth_limit_on_disk(space, margin);
+    return state_file_growth_limit(space, margin) < growth_limit_on_disk(space, margin);
 }
 
-uint64_t vxc_space_claimed(const struct vxc_space *space)
+uint64_t vxc_space_reserved_free_bytes(const struct vxc_space *space)
 {
-    return space->log_is_one_file ? 0 : claimed_bytes(space, primary_margin(space));
+    return space->log_is_one_file ? 0
+                                  : reserved_free_bytes(space, primary_extra_margin_bytes(space));
 }
 
-uint64_t vxc_space_commit_bytes(const struct vxc_space *space)
+uint64_t vxc_space_commit_bytes_max(const struct vxc_space *space)
 {
     return vxc_max_u64(available_bytes(space, 0), space->state.reserve) / COMMIT_DIVISOR;
 }
@@ -194,7 +199,8 @@ static uint64_t log_headroom(const struct vxc_space *space)
     return vxc_min_u64(vxc_space_headroom(space), space->state.disk_free);
 }
 
-uint64_t vxc_space_retention_max(const struct vxc_space *space, uint64_t trailing, uint64_t wanted)
+uint64_t vxc_space_retained_log_bytes_max(const struct vxc_space *space, uint64_t trailing,
+                                          uint64_t wanted)
 {
     const uint64_t unused = log_headroom(space);
 
@@ -203,7 +209,7 @@ uint64_t vxc_space_retention_max(const struct vxc_space *space, uint64_t trailin
            2;
 }
 
-uint64_t vxc_space_recycle_max(const struct vxc_space *space)
+uint64_t vxc_space_recycled_log_bytes_max(const struct vxc_space *space)
 {
     return vxc_min_u64(log_headroom(space) / RECYCLE_DIVISOR, VXC_LOG_RECYCLE_BYTES_MAX);
 }

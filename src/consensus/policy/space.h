@@ -46,7 +46,7 @@ enum vxc_space_verdict vxc_space_check(const struct vxc_space *space,
                                        const struct vxc_space_backlog *backlog, uint64_t size);
 
 /* Bytes of pages that aborting the snapshots would free; 0 if they are too few to be worth it. */
-uint64_t vxc_space_pinned(const struct vxc_space *space);
+uint64_t vxc_space_snapshot_pinned_bytes(const struct vxc_space *space);
 
 /* Like vxc_space_check(), for session state. That may also use the space reserved for deletes: a
  * quarter of it, or more if the state is too small to need the rest. */
@@ -69,22 +69,23 @@ uint64_t vxc_space_headroom(const struct vxc_space *space);
 /* Bytes of data that must be deleted before writes are accepted again. Includes the space that the
  * log would take first from what a compaction frees. */
 uint64_t vxc_space_shortfall(const struct vxc_space *space);
-bool vxc_space_is_limited_by_map(const struct vxc_space *space);
+bool vxc_space_is_limited_by_lmdb_map(const struct vxc_space *space);
 
 /* Free bytes of the file system that the state file must leave unused, mainly for the log. 0 while
  * the log lacks space for its second segment, so that a compaction can free some. */
-uint64_t vxc_space_claimed(const struct vxc_space *space);
+uint64_t vxc_space_reserved_free_bytes(const struct vxc_space *space);
 
 /* Bytes of pages that one commit may write. */
-uint64_t vxc_space_commit_bytes(const struct vxc_space *space);
+uint64_t vxc_space_commit_bytes_max(const struct vxc_space *space);
 
 /* Limit on the log bytes retained below the base, of which there are `trailing` now: half of the
  * disk space that is left after the state, the rest of the log and `wanted` further bytes. */
-uint64_t vxc_space_retention_max(const struct vxc_space *space, uint64_t trailing, uint64_t wanted);
+uint64_t vxc_space_retained_log_bytes_max(const struct vxc_space *space, uint64_t trailing,
+                                          uint64_t wanted);
 
 /* Limit on the bytes of dropped log segments kept for reuse. Reaches 0 well before the disk is
  * full. */
-uint64_t vxc_space_recycle_max(const struct vxc_space *space);
+uint64_t vxc_space_recycled_log_bytes_max(const struct vxc_space *space);
 
 /* Whether so little space is left that the log must be kept as short as possible. */
 bool vxc_space_is_tight(const struct vxc_space *space);

@@ -13,7 +13,7 @@ static uint64_t saturating_sub(uint64_t a, uint64_t b)
     return a > b ? a - b : 0;
 }
 
-uint64_t vxc_stamp_at(const struct vxc_stamp *stamp, uint64_t boot_ns)
+uint64_t vxc_time_anchor_cluster_ms(const struct vxc_time_anchor *stamp, uint64_t boot_ns)
 {
     return stamp->time_ms + saturating_sub(boot_ns, stamp->boot_ns) / NS_PER_MS;
 }
@@ -39,15 +39,16 @@ static uint64_t elapsed_ms(const struct vxc_clock_reading *then,
 }
 
 /* Whether the record was written before this entry, and applies to it. */
-static bool is_in_span(const struct vxc_time_record *record, const struct vxc_stamped_entry *entry)
+static bool is_entry_shortly_after_record(const struct vxc_time_record *record,
+                                          const struct vxc_stamped_entry *entry)
 {
     return entry->term == record->entry.term && entry->index > record->entry.index &&
            !entry->compacted && !record->entry.compacted &&
            entry->stamp_ms <= record->entry.stamp_ms + VXC_TIME_RECORD_SPAN_MS;
 }
 
-static bool applies_without_slack(const struct vxc_time_record *record,
-                                  const struct vxc_stamped_entry *entry)
+static bool record_covers_entry_exactly(const struct vxc_time_record *record,
+                                        const struct vxc_stamped_entry *entry)
 {
     return entry->term == record->primary_term ||
            (entry->term == record->entry.term && entry->index <= record->entry.index) ||
@@ -55,15 +56,15 @@ static bool applies_without_slack(const struct vxc_time_record *record,
             !VXC_PLANTED(time_record_forgets_last_term));
 }
 
-bool vxc_time_record_applies(const struct vxc_time_record *record,
-                             const struct vxc_stamped_entry *last)
+bool vxc_time_record_is_valid_for(const struct vxc_time_record *record,
+                                  const struct vxc_stamped_entry *last)
 {
-    return applies_without_slack(record, last) || is_in_span(record, last);
+    return record_covers_entry_exactly(record, last) || is_entry_shortly_after_record(record, last);
 }
 
-uint64_t vxc_time_record_resume(const struct vxc_time_record *record,
-                                const struct vxc_stamped_entry *last,
-                                const struct vxc_clock_reading *now, bool trust_wall_clock)
+uint64_t vxc_time_record_resumed_time_ms(const struct vxc_time_record *record,
+                                         const struct vxc_stamped_entry *last,
+                                         const struct vxc_clock_reading *now, bool trust_wall_clock)
 {
     const uint64_t time_ms = record->time_ms + elapsed_ms(&record->reading, now, trust_wall_clock);
     uint64_t proved_ms = 0;
@@ -71,27 +72,28 @@ uint64_t vxc_time_record_resume(const struct vxc_time_record *record,
     if (last->term == 0) {
         return last->stamp_ms;
     }
-    if (applies_without_slack(record, last) ||
+    if (record_covers_entry_exactly(record, last) ||
         (VXC_PLANTED(time_record_applies_to_any_log) && record->entry.term != 0)) {
         proved_ms = time_ms;
-    } else if (is_in_span(record, last)) {
+    } else if (is_entry_shortly_after_record(record, last)) {
         proved_ms = saturating_sub(time_ms, VXC_TIME_RECORD_SLACK_MS);
     }
     return vxc_max_u64(last->stamp_ms, proved_ms);
 }
 
-bool vxc_time_record_forbids(const struct vxc_time_record *record,
-                             const struct vxc_stamped_entry *entry, uint64_t boot_ns)
+bool vxc_time_record_conflicts_with(const struct vxc_time_record *record,
+                                    const struct vxc_stamped_entry *entry, uint64_t boot_ns)
 {
-    const struct vxc_stamp stamp = {record->time_ms, record->reading.boot_ns};
+    const struct vxc_time_anchor stamp = {record->time_ms, record->reading.boot_ns};
 
-    return is_in_span(record, entry) &&
-           vxc_stamp_at(&stamp, boot_ns) >= entry->stamp_ms + VXC_TIME_RECORD_SLACK_MS;
+    return is_entry_shortly_after_record(record, entry) &&
+           vxc_time_anchor_cluster_ms(&stamp, boot_ns) >=
+               entry->stamp_ms + VXC_TIME_RECORD_SLACK_MS;
 }
 
-bool vxc_time_record_is_due(const struct vxc_time_record *record,
-                            const struct vxc_stamped_entry *last,
-                            const struct vxc_clock_reading *now)
+bool vxc_time_record_needs_refresh(const struct vxc_time_record *record,
+                                   const struct vxc_stamped_entry *last,
+                                   const struct vxc_clock_reading *now)
 {
     const uint64_t expected_us =
         record->reading.wall_us + saturating_sub(now->boot_ns, record->reading.boot_ns) / NS_PER_US;

@@ -16,11 +16,11 @@
 enum { VXC_BOOT_ID_SIZE = 16 };
 
 /* Cluster time had reached time_ms when the boot clock showed boot_ns. */
-struct vxc_stamp {
+struct vxc_time_anchor {
     uint64_t time_ms;
-    uint64_t boot_ns; /* VXC_STAMP_STOPPED = cluster time is not running yet */
+    uint64_t boot_ns; /* VXC_TIME_ANCHOR_STOPPED = cluster time is not running yet */
 };
-#define VXC_STAMP_STOPPED UINT64_MAX
+#define VXC_TIME_ANCHOR_STOPPED UINT64_MAX
 
 /* A command entry of the Raft log. */
 struct vxc_stamped_entry {
@@ -47,7 +47,7 @@ struct vxc_clock_reading {
  *   - a later entry of the term of `entry`, stamped at most VXC_TIME_RECORD_SPAN_MS after it, if
  *     neither is compacted. Cluster time is then VXC_TIME_RECORD_SLACK_MS less. The node must
  *     replace the record before it appends an entry that arrives later than that
- *     (vxc_time_record_forbids).
+ *     (vxc_time_record_conflicts_with).
  *
  * An outdated record thus stays true, and merely stops applying. All zeros apply to nothing. */
 struct vxc_time_record {
@@ -60,28 +60,29 @@ struct vxc_time_record {
     struct vxc_entry_id preceding;
 };
 
-uint64_t vxc_stamp_at(const struct vxc_stamp *stamp, uint64_t boot_ns);
+uint64_t vxc_time_anchor_cluster_ms(const struct vxc_time_anchor *stamp, uint64_t boot_ns);
 
 /* `last` is the log's last command entry. */
-bool vxc_time_record_applies(const struct vxc_time_record *record,
-                             const struct vxc_stamped_entry *last);
+bool vxc_time_record_is_valid_for(const struct vxc_time_record *record,
+                                  const struct vxc_stamped_entry *last);
 
 /* Cluster time at `now` for a log whose last command entry is `last`: that entry's stamp, unless
  * the record proves more. Only with trust_wall_clock does a record of another boot prove anything.
  */
-uint64_t vxc_time_record_resume(const struct vxc_time_record *record,
-                                const struct vxc_stamped_entry *last,
-                                const struct vxc_clock_reading *now, bool trust_wall_clock);
+uint64_t vxc_time_record_resumed_time_ms(const struct vxc_time_record *record,
+                                         const struct vxc_stamped_entry *last,
+                                         const struct vxc_clock_reading *now,
+                                         bool trust_wall_clock);
 
 /* Whether appending `entry` at boot_ns would let a record of this boot overstate the cluster
  * time. */
-bool vxc_time_record_forbids(const struct vxc_time_record *record,
-                             const struct vxc_stamped_entry *entry, uint64_t boot_ns);
+bool vxc_time_record_conflicts_with(const struct vxc_time_record *record,
+                                    const struct vxc_stamped_entry *entry, uint64_t boot_ns);
 
 /* Whether a record of this boot is due for replacement: it will soon stop applying to the entries
  * after `last`, or the wall clock was set. */
-bool vxc_time_record_is_due(const struct vxc_time_record *record,
-                            const struct vxc_stamped_entry *last,
-                            const struct vxc_clock_reading *now);
+bool vxc_time_record_needs_refresh(const struct vxc_time_record *record,
+                                   const struct vxc_stamped_entry *last,
+                                   const struct vxc_clock_reading *now);
 
 #endif

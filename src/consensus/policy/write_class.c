@@ -6,7 +6,7 @@
  * without it. The entry is removed when the node leaves or is failed over. */
 static const char vertx_ha_map[] = "__vertx.haInfo";
 
-static bool list_grows(struct vxc_slice list)
+static bool command_list_grows_state(struct vxc_slice list)
 {
     struct vxc_command command;
     struct vxc_slice item;
@@ -37,8 +37,9 @@ enum vxc_write_class vxc_write_class_of(const struct vxc_command *command)
         return command->name.size == 0 ? VXC_WRITE_HOUSEKEEPING : VXC_WRITE_GROWTH;
     case VXC_OP_TRANSACTION:
     case VXC_OP_STATE_SYNC:
-        return command->value.size + command->expect.size == 0 || list_grows(command->value) ||
-                       list_grows(command->expect)
+        return command->value.size + command->expect.size == 0 ||
+                       command_list_grows_state(command->value) ||
+                       command_list_grows_state(command->expect)
                    ? VXC_WRITE_GROWTH
                    : VXC_WRITE_REMOVAL;
     default:

@@ -8,7 +8,7 @@
 enum vxc_write_class vxc_write_class_of(const struct vxc_command *command);
 
 /* Whether only admission limits how much such writes grow the state. */
-static inline bool vxc_write_class_grows(enum vxc_write_class write_class)
+static inline bool vxc_write_class_grows_state(enum vxc_write_class write_class)
 {
     return write_class == VXC_WRITE_GROWTH || write_class == VXC_WRITE_SESSION;
 }

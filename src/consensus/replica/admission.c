@@ -23,7 +23,8 @@ enum {
 
 /* ---- this node's log ---- */
 
-static bool truncation_frees_log(const struct vxc_replica *replica, struct vxc_log_space log)
+static bool truncation_will_free_log_space(const struct vxc_replica *replica,
+                                           struct vxc_log_space log)
 {
     const struct vxc_replica_admission *a = &replica->admission;
 
@@ -33,16 +34,16 @@ static bool truncation_frees_log(const struct vxc_replica *replica, struct vxc_l
            !replica->write_behind.no_space && replica->base_retry_ms == 0;
 }
 
-void vxc_replica_report_log_error(struct vxc_replica *replica, uint64_t primary)
+void vxc_replica_send_log_error_to_primary(struct vxc_replica *replica, uint64_t primary)
 {
-    if (truncation_frees_log(replica, vxc_log_space(replica->options.log)) &&
+    if (truncation_will_free_log_space(replica, vxc_log_space(replica->options.log)) &&
         !VXC_PLANTED(space_follower_reports_full_log)) {
         return; /* no report: the truncation will free space, and the primary resends the entries */
     }
     vxc_replica_send_shortage(replica, primary, replica->admission.log_error);
 }
 
-void vxc_replica_back_off(struct vxc_replica *replica, int error)
+void vxc_replica_suspend_appends(struct vxc_replica *replica, int error)
 {
     struct vxc_replica_admission *a = &replica->admission;
 
@@ -52,7 +53,7 @@ void vxc_replica_back_off(struct vxc_replica *replica, int error)
     a->log_retry_ms = vxc_replica_now_ms(replica) + BACKOFF_MS;
     replica->no_space_total++;
     if (replica->leader != 0 && replica->leader != replica->options.node_id) {
-        vxc_replica_report_log_error(replica, replica->leader);
+        vxc_replica_send_log_error_to_primary(replica, replica->leader);
     }
 }
 
@@ -69,15 +70,16 @@ static void expire_backoff(struct vxc_replica *replica, uint64_t now_ms)
     replica->admission.log_error = 0;
     vxc_log_stats(log, &stats);
     if (was_blocked && stats.no_space && vxc_log_durable_index(log) < vxc_log_last_index(log)) {
-        vxc_replica_back_off(replica, stats.shortage);
+        vxc_replica_suspend_appends(replica, stats.shortage);
     }
 }
 
 /* ---- the other members ---- */
 
-enum vxc_shortage vxc_replica_peer_shortage(const struct vxc_replica_peer *peer, uint64_t now_ms)
+enum vxc_resource_shortage vxc_replica_peer_shortage(const struct vxc_replica_peer *peer,
+                                                     uint64_t now_ms)
 {
-    enum vxc_shortage shortage = VXC_SHORTAGE_LOG;
+    enum vxc_resource_shortage shortage = VXC_SHORTAGE_LOG;
 
     while (shortage != VXC_SHORTAGE_NONE && now_ms >= peer->shortage_until_ms[shortage]) {
         shortage--;
@@ -85,9 +87,9 @@ enum vxc_shortage vxc_replica_peer_shortage(const struct vxc_replica_peer *peer,
     return shortage;
 }
 
-static void update_quorum(struct vxc_replica *replica, uint64_t now_ms)
+static void update_quorum_shortage(struct vxc_replica *replica, uint64_t now_ms)
 {
-    enum vxc_shortage reports[VXC_CONFIGURATION_MEMBERS_MAX];
+    enum vxc_resource_shortage reports[VXC_CONFIGURATION_MEMBERS_MAX];
     struct vxc_configuration newest;
     uint32_t reachable = 0;
 
@@ -105,22 +107,22 @@ static void update_quorum(struct vxc_replica *replica, uint64_t now_ms)
         if (id == replica->options.node_id) {
             /* this node's own disk is checked separately */
             reports[reachable++] = VXC_SHORTAGE_NONE;
-        } else if (vxc_replica_is_up(replica, id)) {
+        } else if (vxc_replica_member_is_up(replica, id)) {
             reports[reachable++] = vxc_replica_peer_shortage(vxc_replica_peer(replica, id), now_ms);
         }
     }
     replica->admission.quorum =
-        vxc_admission_quorum(reports, reachable, vxc_configuration_voters(&newest));
+        vxc_admission_quorum_shortage(reports, reachable, vxc_configuration_voters(&newest));
 }
 
 void vxc_replica_on_shortage(struct vxc_replica *replica, struct vxc_replica_peer *peer,
-                             enum vxc_shortage shortage)
+                             enum vxc_resource_shortage shortage)
 {
     const uint64_t now_ms = vxc_replica_now_ms(replica);
 
     peer->shortage_until_ms[shortage] = now_ms + VXC_PEER_LACK_MS;
     replica->admission.reports_until_ms = now_ms + VXC_PEER_LACK_MS;
-    update_quorum(replica, now_ms);
+    update_quorum_shortage(replica, now_ms);
 }
 
 /* ---- space that earlier writes may free ---- */
@@ -130,38 +132,38 @@ static uint64_t last_accepted_index(const struct vxc_replica *replica)
     return vxc_log_last_index(replica->options.log) + (replica->proposals.open_count > 0);
 }
 
-static bool has_recently_shrunk(const struct vxc_replica *replica, uint64_t now_ms)
+static bool state_has_recently_shrunk(const struct vxc_replica *replica, uint64_t now_ms)
 {
     return replica->space.shrinking ||
            (replica->space.shrunk_ms != 0 && now_ms - replica->space.shrunk_ms < RECLAIM_MS);
 }
 
-static bool is_reclaim_pending(const struct vxc_replica *replica)
+static bool may_earlier_writes_free_space(const struct vxc_replica *replica)
 {
     const uint64_t now_ms = vxc_replica_now_ms(replica);
 
     return now_ms >= replica->admission.reclaim.paused_until_ms &&
-           (vxc_write_behind_rows_index(&replica->write_behind) < last_accepted_index(replica) ||
-            has_recently_shrunk(replica, now_ms));
+           (vxc_write_behind_stored_index(&replica->write_behind) < last_accepted_index(replica) ||
+            state_has_recently_shrunk(replica, now_ms));
 }
 
 /* Extends or ends the wait of writes for freed space. It lasts until the earlier entries are in the
  * store, then while cleared objects are being deleted or a compaction runs, and at most RECLAIM_MS
  * longer. */
-static void limit_reclaim_wait(struct vxc_replica *replica, uint64_t now_ms)
+static void update_freed_space_wait(struct vxc_replica *replica, uint64_t now_ms)
 {
-    struct vxc_reclaim_wait *wait = &replica->admission.reclaim;
+    struct vxc_freed_space_wait *wait = &replica->admission.reclaim;
 
     if (wait->index == 0) {
         return;
     }
-    if (!replica->ready || !is_reclaim_pending(replica)) {
+    if (!replica->ready || !may_earlier_writes_free_space(replica)) {
         wait->index = 0;
-    } else if (vxc_write_behind_rows_index(&replica->write_behind) < wait->index ||
+    } else if (vxc_write_behind_stored_index(&replica->write_behind) < wait->index ||
                (replica->space.shrinking && now_ms - replica->space.shrunk_ms < RECLAIM_MS)) {
         wait->deadline_ms = now_ms + RECLAIM_MS;
-    } else if (now_ms >= wait->deadline_ms || !has_recently_shrunk(replica, now_ms)) {
-        *wait = (struct vxc_reclaim_wait){.paused_until_ms = now_ms + RECLAIM_PAUSE_MS};
+    } else if (now_ms >= wait->deadline_ms || !state_has_recently_shrunk(replica, now_ms)) {
+        *wait = (struct vxc_freed_space_wait){.paused_until_ms = now_ms + RECLAIM_PAUSE_MS};
     }
 }
 
@@ -173,14 +175,14 @@ static struct vxc_admission_facts collect_log_facts(const struct vxc_replica *re
 
     return (struct vxc_admission_facts){
         .log = log,
-        .truncation_frees_log = truncation_frees_log(replica, log),
+        .truncation_frees_log = truncation_will_free_log_space(replica, log),
         .log_error = replica->admission.log_error,
         .log_accepts_removals = replica->admission.log_accepts_removals,
     };
 }
 
 /* Lowers `*base` to `value`, and returns by how much the value exceeds it. */
-static uint64_t growth_since(uint64_t *base, uint64_t value)
+static uint64_t growth_above_minimum(uint64_t *base, uint64_t value)
 {
     *base = *base == 0 ? value : vxc_min_u64(*base, value);
     return value - *base;
@@ -192,20 +194,21 @@ static struct vxc_admission_facts collect_facts(struct vxc_replica *replica)
     struct vxc_admission_facts facts = collect_log_facts(replica);
     const uint64_t quota = replica->options.quota_bytes;
 
-    facts.disk = vxc_replica_space_if_scarce(replica, &facts.backlog);
+    facts.disk = vxc_replica_disk_space_if_low(replica, &facts.backlog);
     facts.commit_failed = replica->write_behind.no_space;
     facts.backlog_full = vxc_write_behind_is_full(&replica->write_behind);
     facts.quorum = a->quorum;
     if (facts.disk != NULL || facts.quorum != VXC_SHORTAGE_NONE) {
-        facts.reclaim_pending = is_reclaim_pending(replica);
+        facts.reclaim_pending = may_earlier_writes_free_space(replica);
     }
     if (facts.quorum != VXC_SHORTAGE_NONE) { /* the state has about the same size on every member */
-        facts.quorum_growth = growth_since(&a->quorum_base, vxc_replica_state_bytes(replica));
+        facts.quorum_growth =
+            growth_above_minimum(&a->quorum_base, vxc_replica_state_bytes(replica));
     }
     facts.quota_left = UINT64_MAX;
     if (quota != 0) {
         const uint64_t used = vxc_fsm_quota_used(replica->options.fsm);
-        const uint64_t excess = growth_since(&a->quota_base, vxc_max_u64(used, quota));
+        const uint64_t excess = growth_above_minimum(&a->quota_base, vxc_max_u64(used, quota));
 
         a->quota_in_flight =
             vxc_min_u64(a->quota_in_flight, vxc_proposals_bytes(&replica->proposals));
@@ -225,18 +228,18 @@ static struct vxc_admission_request make_request(const struct vxc_replica *repli
         .write_class = write_class,
         .entry_bytes = replica->proposals.open.size + size,
         .state_bytes = size,
-        .quota_bytes = vxc_write_class_grows(write_class) ? size + COMMAND_OVERHEAD : 0,
+        .quota_bytes = vxc_write_class_grows_state(write_class) ? size + COMMAND_OVERHEAD : 0,
         .single_entry_bytes = size + ENTRY_OVERHEAD,
     };
 }
 
 /* A period of waiting is counted once, however many writes wait and however often they are
  * retried. */
-void vxc_replica_record_wait(struct vxc_replica *replica, enum vxc_admission decision)
+void vxc_replica_record_write_wait(struct vxc_replica *replica, enum vxc_admission decision)
 {
     struct vxc_replica_admission *a = &replica->admission;
 
-    a->totals[decision] += !vxc_replica_is_stalled(replica, decision);
+    a->totals[decision] += !vxc_replica_has_write_waiting_for(replica, decision);
     a->stalls |= 1u << decision;
     if (decision == VXC_WAIT_LOG_GROWTH) {
         vxc_replica_grow_storage(replica);
@@ -248,8 +251,8 @@ void vxc_replica_record_wait(struct vxc_replica *replica, enum vxc_admission dec
 }
 
 /* A write that only this member cannot store waits for the next primary. */
-static enum vxc_admission defer_rejection(const struct vxc_replica *replica,
-                                          enum vxc_admission decision)
+static enum vxc_admission wait_if_handover_expected(const struct vxc_replica *replica,
+                                                    enum vxc_admission decision)
 {
     const bool is_local = decision == VXC_REJECT_LOG_FULL || decision == VXC_REJECT_DISK_FULL ||
                           decision == VXC_REJECT_MEMORY;
@@ -282,13 +285,13 @@ enum vxc_admission vxc_replica_admit(struct vxc_replica *replica, const struct v
         decision = vxc_admission_decide(&facts, &request);
     }
     if (decision == VXC_REJECT_DISK_FULL) {
-        vxc_replica_record_refusal(replica, request.state_bytes);
+        vxc_replica_record_disk_full_refusal(replica, request.state_bytes);
     }
-    decision = defer_rejection(replica, decision);
+    decision = wait_if_handover_expected(replica, decision);
     if (decision == VXC_ACCEPT) {
         replica->admission.quota_in_flight += request.quota_bytes;
-    } else if (vxc_admission_waits(decision)) {
-        vxc_replica_record_wait(replica, decision);
+    } else if (vxc_admission_is_wait(decision)) {
+        vxc_replica_record_write_wait(replica, decision);
     } else {
         replica->admission.totals[decision]++;
     }
@@ -302,16 +305,16 @@ bool vxc_replica_write_must_wait(struct vxc_replica *replica, enum vxc_write_cla
     const struct vxc_admission_facts facts = collect_facts(replica);
     const struct vxc_admission_request request = make_request(replica, write_class, size);
     const enum vxc_admission decision =
-        defer_rejection(replica, vxc_admission_decide(&facts, &request));
+        wait_if_handover_expected(replica, vxc_admission_decide(&facts, &request));
 
-    if (!replica->ready || !vxc_admission_waits(decision)) {
+    if (!replica->ready || !vxc_admission_is_wait(decision)) {
         return false;
     }
-    vxc_replica_record_wait(replica, decision);
+    vxc_replica_record_write_wait(replica, decision);
     return true;
 }
 
-enum vxc_admission vxc_replica_preview_write(struct vxc_replica *replica, uint64_t size)
+enum vxc_admission vxc_replica_preview_admission(struct vxc_replica *replica, uint64_t size)
 {
     if (!replica->ready) {
         return VXC_ACCEPT;
@@ -327,10 +330,10 @@ enum vxc_admission vxc_replica_admit_entry(struct vxc_replica *replica,
 {
     const struct vxc_admission_facts facts = collect_log_facts(replica);
     const enum vxc_admission decision =
-        defer_rejection(replica, vxc_admission_decide_entry(&facts, write_class, size));
+        wait_if_handover_expected(replica, vxc_admission_decide_entry(&facts, write_class, size));
 
-    if (vxc_admission_waits(decision)) {
-        vxc_replica_record_wait(replica, decision);
+    if (vxc_admission_is_wait(decision)) {
+        vxc_replica_record_write_wait(replica, decision);
     }
     return decision;
 }
@@ -343,13 +346,13 @@ void vxc_replica_update_admission(struct vxc_replica *replica, uint64_t now_ms)
     /* Without a backoff, waiting for space would count as an unresponsive disk, and the log would
      * not be truncated. */
     if (!vxc_replica_log_is_blocked(replica) && vxc_log_is_out_of_space(replica->options.log)) {
-        vxc_replica_back_off(replica, VXC_ENOSPC);
+        vxc_replica_suspend_appends(replica, VXC_ENOSPC);
     }
-    update_quorum(replica, now_ms);
+    update_quorum_shortage(replica, now_ms);
     if (a->quorum == VXC_SHORTAGE_NONE) {
         a->quorum_base = 0;
     }
-    limit_reclaim_wait(replica, now_ms);
+    update_freed_space_wait(replica, now_ms);
     if ((a->stalls &
          ~(1u << VXC_WAIT_QUOTA | 1u << VXC_WAIT_LOG_GROWTH | 1u << VXC_WAIT_WRITE_QUEUE)) != 0) {
         vxc_write_behind_request_commit(&replica->write_behind, replica->applied_index);

@@ -36,15 +36,15 @@ static void on_fsm_event(void *data, const struct vxc_event *event)
     }
 }
 
-static void commit_each(void *data, uint32_t done)
+static void commit_after_command(void *data, uint32_t done)
 {
     struct vxc_replica *replica = data;
 
     (void)done; /* the state machine tracks its own position */
-    vxc_write_behind_commit_each(&replica->write_behind);
+    vxc_write_behind_commit_or_exit(&replica->write_behind);
 }
 
-static void mark_applied(struct vxc_replica *replica)
+static void advance_applied_index(struct vxc_replica *replica)
 {
     struct vxc_error err = {0};
     const uint64_t index = replica->applied_index + 1;
@@ -67,22 +67,23 @@ static void apply_command_entry(struct vxc_replica *replica, const struct vxc_lo
     struct vxc_error err = {0};
 
     replica->applying_ours =
-        vxc_proposals_is_oldest(&replica->proposals, entry->index, entry->term);
+        vxc_proposals_is_oldest_entry(&replica->proposals, entry->index, entry->term);
     if (vxc_fsm_apply(replica->options.fsm, entry->index, entry->term, entry->payload,
-                      replica->applying_ours, replica->applied_position, each ? commit_each : NULL,
-                      replica, &err) != 0) {
+                      replica->applying_ours, replica->applied_position,
+                      each ? commit_after_command : NULL, replica, &err) != 0) {
         vxc_replica_fatal_read_error(&err, "applying the Raft log");
     }
 }
 
-static bool is_idle_tick(const struct vxc_replica *replica, const struct vxc_log_entry *entry)
+static bool only_advances_cluster_time(const struct vxc_replica *replica,
+                                       const struct vxc_log_entry *entry)
 {
     struct vxc_entry_head head;
     struct vxc_slice commands;
 
     return entry->type == VXC_LOG_COMMAND &&
            vxc_entry_read_head(entry->payload, &head, &commands) == 0 && head.count == 0 &&
-           !vxc_fsm_has_expired(replica->options.fsm) &&
+           !vxc_fsm_has_expired_rows(replica->options.fsm) &&
            vxc_max_u64(head.stamp_ms, vxc_fsm_stamp_ms(replica->options.fsm)) <
                vxc_fsm_next_deadline_ms(replica->options.fsm) &&
            entry->term == vxc_log_term(replica->options.log, entry->index - 1);
@@ -106,11 +107,12 @@ static bool apply_next(struct vxc_replica *replica, size_t *bytes)
     }
     /* The log's next read from disk overwrites this payload, and callbacks may read the log. */
     if (entry.index <= replica->disk_only_index && !VXC_PLANTED(applied_without_copy)) {
-        vxc_need_memory(vxc_buffer_append(&copy, entry.payload.data, entry.payload.size) == 0,
-                        "an entry of the Raft log");
+        vxc_exit_unless_allocated(
+            vxc_buffer_append(&copy, entry.payload.data, entry.payload.size) == 0,
+            "an entry of the Raft log");
         entry.payload = vxc_buffer_slice(&copy);
     }
-    if (!is_idle_tick(replica, &entry)) {
+    if (!only_advances_cluster_time(replica, &entry)) {
         replica->changed_index = entry.index;
     }
     switch (entry.type) {
@@ -143,18 +145,18 @@ static bool is_blocked_by_commit(struct vxc_replica *replica)
     if (!vxc_write_behind_blocks_apply(&replica->write_behind)) {
         return false;
     }
-    vxc_store_hurry(replica->options.store);
+    vxc_store_expedite_commit(replica->options.store);
     return true;
 }
 
-static uint64_t apply_limit(const struct vxc_replica *replica)
+static uint64_t last_appliable_index(const struct vxc_replica *replica)
 {
     uint64_t commit = vxc_engine_commit_index(replica->engine);
     uint64_t durable = VXC_PLANTED(reply_before_flush)
                            ? vxc_log_last_index(replica->options.log)
                            : vxc_log_durable_index(replica->options.log);
 
-    if (vxc_engine_installing(replica->engine)) {
+    if (vxc_engine_is_installing_snapshot(replica->engine)) {
         /* during a snapshot install, the commit index refers to the snapshot, not the local log */
         return 0;
     }
@@ -170,45 +172,46 @@ static uint64_t apply_limit(const struct vxc_replica *replica)
 /* A single node saves the extra write that records such an entry as durable: if corruption then
  * cuts it from the log, only its timestamp is lost. In a cluster, other members rely on the
  * entry. */
-static void note_tick(struct vxc_replica *replica, uint64_t time_ms)
+static void on_time_only_entry_applied(struct vxc_replica *replica, uint64_t time_ms)
 {
     vxc_write_behind_on_tick(&replica->write_behind, time_ms);
     if (replica->committed.count == 1) {
-        vxc_log_omit_marker(replica->options.log, replica->applied_index);
+        vxc_log_skip_durability_marker(replica->options.log, replica->applied_index);
     }
 }
 
 /* Runs after each call of the state machine. Returns false if the next entry cannot begin. */
-static bool after_apply(struct vxc_replica *replica, uint64_t time_ms)
+static bool complete_entry_unless_paused(struct vxc_replica *replica, uint64_t time_ms)
 {
     if (vxc_fsm_is_paused(replica->options.fsm)) {
         return false;
     }
-    mark_applied(replica);
+    advance_applied_index(replica);
     if (replica->changed_index == replica->applied_index) {
         vxc_write_behind_on_applied(&replica->write_behind, time_ms);
     } else {
-        note_tick(replica, time_ms);
+        on_time_only_entry_applied(replica, time_ms);
     }
     if (vxc_fsm_checkpoint_index(replica->options.fsm) == replica->applied_index) {
         vxc_write_behind_checkpoint(&replica->write_behind);
     }
     if (replica->options.apply_each) {
-        vxc_write_behind_commit_each(&replica->write_behind);
+        vxc_write_behind_commit_or_exit(&replica->write_behind);
         return true;
     }
     return !is_blocked_by_commit(replica);
 }
 
 /* Reads that waited for the paused entry must see the state before any later entry. */
-static void continue_entry(struct vxc_replica *replica, uint64_t time_ms)
+static void continue_paused_entry(struct vxc_replica *replica, uint64_t time_ms)
 {
     struct vxc_error err = {0};
 
-    if (vxc_fsm_continue(replica->options.fsm, &err) != 0) {
+    if (vxc_fsm_resume_entry(replica->options.fsm, &err) != 0) {
         vxc_replica_fatal_read_error(&err, "applying the Raft log");
     }
-    (void)after_apply(replica, time_ms); /* no further entry begins in this turn anyway */
+    (void)complete_entry_unless_paused(replica,
+                                       time_ms); /* no further entry begins in this turn anyway */
     if (!vxc_fsm_is_paused(replica->options.fsm)) {
         replica->options.on_reads(replica->options.data, 0, 0);
     }
@@ -219,52 +222,53 @@ uint64_t vxc_replica_applied_or_paused_index(const struct vxc_replica *replica)
     return replica->applied_index + vxc_fsm_is_paused(replica->options.fsm);
 }
 
-void vxc_replica_finish_entry(struct vxc_replica *replica)
+void vxc_replica_finish_paused_entry(struct vxc_replica *replica)
 {
     while (vxc_fsm_is_paused(replica->options.fsm)) {
-        continue_entry(replica, vxc_replica_now_ms(replica));
+        continue_paused_entry(replica, vxc_replica_now_ms(replica));
     }
 }
 
 /* Unapplied entries stay in memory within the budget for requests; beyond it, they are reread from
  * disk. */
-static void release_log(struct vxc_replica *replica)
+static void evict_log_entries_from_memory(struct vxc_replica *replica)
 {
     struct vxc_log *log = replica->options.log;
 
-    vxc_log_release(log, vxc_replica_releasable_index(replica));
+    vxc_log_release_payloads(log, vxc_replica_last_evictable_log_index(replica));
     if (vxc_log_memory_bytes(log) > replica->options.budget->inflight) {
         replica->disk_only_index =
             vxc_max_u64(replica->disk_only_index, vxc_log_durable_index(log));
-        vxc_log_release(log, vxc_log_durable_index(log));
+        vxc_log_release_payloads(log, vxc_log_durable_index(log));
     }
 }
 
 bool vxc_replica_apply_committed(struct vxc_replica *replica)
 {
     struct vxc_fsm *fsm = replica->options.fsm;
-    const uint64_t limit = apply_limit(replica);
-    const uint64_t work_end = vxc_fsm_work(fsm) + replica->options.apply_work;
+    const uint64_t limit = last_appliable_index(replica);
+    const uint64_t work_end = vxc_fsm_work_done(fsm) + replica->options.apply_work;
     uint64_t begun_ns;
     size_t bytes = 0;
 
     vxc_check(!replica->applying);
     if (!vxc_fsm_is_paused(fsm) &&
         (replica->applied_index >= limit || is_blocked_by_commit(replica))) {
-        release_log(replica);
+        evict_log_entries_from_memory(replica);
         return false;
     }
     replica->applying = true;
     begun_ns = vxc_replica_now_ns(replica);
     if (vxc_fsm_is_paused(fsm)) {
-        continue_entry(replica, begun_ns / 1000000);
+        continue_paused_entry(replica, begun_ns / 1000000);
     } else {
-        while (apply_next(replica, &bytes) && after_apply(replica, begun_ns / 1000000) &&
+        while (apply_next(replica, &bytes) &&
+               complete_entry_unless_paused(replica, begun_ns / 1000000) &&
                replica->applied_index < limit && bytes < APPLY_BYTES_PER_TURN &&
-               vxc_fsm_work(fsm) < work_end) {
+               vxc_fsm_work_done(fsm) < work_end) {
         }
     }
-    release_log(replica);
+    evict_log_entries_from_memory(replica);
     replica->applying = false;
     vxc_latency_add(&replica->applies, (vxc_replica_now_ns(replica) - begun_ns) / 1000);
     return vxc_fsm_is_paused(fsm) || replica->applied_index < limit;

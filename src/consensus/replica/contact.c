@@ -10,9 +10,9 @@
 
 #include "base/planted.h"
 
-static void send_report(struct vxc_replica *replica)
+static void send_health_report_if_due(struct vxc_replica *replica)
 {
-    struct vxc_replica_contact *contact = &replica->contact;
+    struct vxc_replica_report_times *contact = &replica->contact;
     const uint64_t now_ms = vxc_replica_now_ms(replica);
     struct vxc_peer_message message;
 
@@ -20,8 +20,8 @@ static void send_report(struct vxc_replica *replica)
         now_ms - contact->reported_ms < replica->options.heartbeat_ms / 2) {
         return;
     }
-    message =
-        (struct vxc_peer_message){.type = VXC_PEER_REPORT, .report = vxc_replica_report(replica)};
+    message = (struct vxc_peer_message){.type = VXC_PEER_REPORT,
+                                        .report = vxc_replica_build_health_report(replica)};
     message.report.is_padded = now_ms - contact->padded_ms >= VXC_PEER_PADDING_MS;
     contact->padded_ms = message.report.is_padded ? now_ms : contact->padded_ms;
     contact->reported_ms = now_ms;
@@ -38,7 +38,7 @@ static bool is_following(const struct vxc_replica *replica, uint64_t id)
 void vxc_replica_on_append(struct vxc_replica *replica, uint64_t id)
 {
     if (is_following(replica, id) && vxc_engine_is_voter(replica->engine)) {
-        send_report(replica);
+        send_health_report_if_due(replica);
     }
 }
 
@@ -51,11 +51,11 @@ void vxc_replica_on_partial_message(struct vxc_replica *replica, uint64_t id)
     }
     peer->last_contact_ms = vxc_replica_now_ms(replica);
     vxc_engine_reset_election_timer(replica->engine, peer->last_contact_ms);
-    send_report(replica);
+    send_health_report_if_due(replica);
 }
 
-void vxc_replica_on_report(struct vxc_replica *replica, struct vxc_replica_peer *peer,
-                           const struct vxc_peer_report *report)
+void vxc_replica_on_health_report(struct vxc_replica *replica, struct vxc_replica_peer *peer,
+                                  const struct vxc_peer_health_report *report)
 {
     if (replica->role != VXC_ENGINE_LEADER || report->term != replica->term) {
         return;
@@ -65,7 +65,7 @@ void vxc_replica_on_report(struct vxc_replica *replica, struct vxc_replica_peer 
         peer->slow_log_ms = vxc_replica_now_ms(replica);
     }
     if (!VXC_PLANTED(report_is_no_contact)) {
-        vxc_engine_note_contact(replica->engine, vxc_replica_now_ms(replica), peer->id);
+        vxc_engine_record_peer_contact(replica->engine, vxc_replica_now_ms(replica), peer->id);
     }
 }
 
@@ -78,8 +78,9 @@ bool vxc_replica_next_urgent_message(struct vxc_replica *replica, uint64_t id,
     const uint64_t now_ms = replica->fitness.updated_ms;
     struct vxc_replica_peer *peer;
 
-    if (!is_transferee && (!vxc_read_index_is_overdue(&replica->reads, now_ms, interval_ms) ||
-                           VXC_PLANTED(probes_wait_for_entries))) {
+    if (!is_transferee &&
+        (!vxc_read_index_has_overdue_round(&replica->reads, now_ms, interval_ms) ||
+         VXC_PLANTED(probes_wait_for_entries))) {
         return false;
     }
     peer = vxc_replica_peer(replica, id);

@@ -23,9 +23,10 @@ void vxc_replica_init_disk_watches(struct vxc_replica *replica)
 
 void vxc_replica_note_vote_duration(struct vxc_replica *replica, uint64_t duration_ms)
 {
-    if (duration_ms >= vxc_replica_slow_ms(replica) && !VXC_PLANTED(fitness_ignores_slow_vote)) {
-        (void)vxc_episode_update(&replica->fitness.slow_votes, true, vxc_replica_now_ms(replica), 0,
-                                 0);
+    if (duration_ms >= vxc_replica_slow_threshold_ms(replica) &&
+        !VXC_PLANTED(fitness_ignores_slow_vote)) {
+        (void)vxc_debounced_condition_update(&replica->fitness.slow_votes, true,
+                                             vxc_replica_now_ms(replica), 0, 0);
     }
     if (duration_ms >= replica->disk.timeout_ms) {
         vxc_logger_event(replica->options.logger, VXC_LOGGED_DISK_HELD_UP,
@@ -34,17 +35,18 @@ void vxc_replica_note_vote_duration(struct vxc_replica *replica, uint64_t durati
     }
 }
 
-static void log_disk_episode(const struct vxc_replica *replica, enum vxc_episode_change change)
+static void log_raft_log_hang_change(const struct vxc_replica *replica,
+                                     enum vxc_debounced_condition_change change)
 {
-    if (change == VXC_EPISODE_BEGAN) {
+    if (change == VXC_DEBOUNCED_CONDITION_BEGAN) {
         vxc_logger_event(replica->options.logger, VXC_LOGGED_DISK_HANGS,
                          "since_ms=%" PRIu64 " entry=%" PRIu64
                          "; the entry is not on disk yet; until it is, this node does not vote, "
                          "and gives up the primary role if other members are healthy",
                          replica->disk.waiting_ms, replica->disk.durable_index + 1);
-    } else if (change == VXC_EPISODE_ENDED) {
+    } else if (change == VXC_DEBOUNCED_CONDITION_ENDED) {
         vxc_logger_event(replica->options.logger, VXC_LOGGED_DISK_ANSWERS, "after_ms=%" PRIu64,
-                         vxc_disk_watch_episode_ms(&replica->disk));
+                         vxc_disk_watch_last_outage_ms(&replica->disk));
     }
 }
 
@@ -59,10 +61,11 @@ void vxc_replica_step_down(struct vxc_replica *replica)
     vxc_replica_update_role(replica);
 }
 
-static void log_state_episode(const struct vxc_replica *replica, enum vxc_episode_change change)
+static void log_state_file_hang_change(const struct vxc_replica *replica,
+                                       enum vxc_debounced_condition_change change)
 {
     const int holder =
-        change == VXC_EPISODE_BEGAN ? vxc_store_lock_holder(replica->options.store) : 0;
+        change == VXC_DEBOUNCED_CONDITION_BEGAN ? vxc_store_lock_holder(replica->options.store) : 0;
 
     if (holder != 0) {
         vxc_logger_event(replica->options.logger, VXC_LOGGED_STATE_STALLED,
@@ -71,29 +74,29 @@ static void log_state_episode(const struct vxc_replica *replica, enum vxc_episod
                          "resume or stop that process",
                          replica->state_watch.waiting_ms, replica->write_behind.committed.index,
                          holder);
-    } else if (change == VXC_EPISODE_BEGAN) {
+    } else if (change == VXC_DEBOUNCED_CONDITION_BEGAN) {
         vxc_logger_event(replica->options.logger, VXC_LOGGED_STATE_STALLED,
                          "since_ms=%" PRIu64 " committed_index=%" PRIu64
                          "; a commit to the state file is making no progress; check the disk",
                          replica->state_watch.waiting_ms, replica->write_behind.committed.index);
-    } else if (change == VXC_EPISODE_ENDED) {
+    } else if (change == VXC_DEBOUNCED_CONDITION_ENDED) {
         vxc_logger_event(replica->options.logger, VXC_LOGGED_STATE_RESUMED, "after_ms=%" PRIu64,
-                         vxc_disk_watch_episode_ms(&replica->state_watch));
+                         vxc_disk_watch_last_outage_ms(&replica->state_watch));
     }
 }
 
-static void watch_state(struct vxc_replica *replica, uint64_t time_ms)
+static void watch_state_file_for_hang(struct vxc_replica *replica, uint64_t time_ms)
 {
     struct vxc_disk_watch *watch = &replica->state_watch;
     struct vxc_disk_sample sample = {
         .now_ms = time_ms, .is_waiting = vxc_write_behind_awaits_disk(&replica->write_behind)};
 
     if (sample.is_waiting) {
-        sample.durable_index = vxc_store_progress(replica->options.store);
+        sample.durable_index = vxc_store_progress_counter(replica->options.store);
     }
-    log_state_episode(replica, vxc_disk_watch_update(watch, &sample));
+    log_state_file_hang_change(replica, vxc_disk_watch_update(watch, &sample));
     if (watch->waiting_ms >= VXC_STATE_WATCH_MS) {
-        vxc_store_watch(replica->options.store);
+        vxc_store_start_progress_monitor(replica->options.store);
     }
 }
 
@@ -117,7 +120,7 @@ void vxc_replica_watch_disk(struct vxc_replica *replica, uint64_t time_ms)
     };
     const bool was_stuck = is_log_stuck(replica);
 
-    log_disk_episode(replica, vxc_disk_watch_update(&replica->disk, &sample));
+    log_raft_log_hang_change(replica, vxc_disk_watch_update(&replica->disk, &sample));
     if (!sample.is_waiting || sample.durable_index >= replica->handover.draining_index) {
         replica->handover.draining_index = 0;
     }
@@ -126,7 +129,7 @@ void vxc_replica_watch_disk(struct vxc_replica *replica, uint64_t time_ms)
         vxc_engine_reset_election_timer(replica->engine,
                                         time_ms); /* give the primary time to make contact */
     }
-    watch_state(replica, time_ms);
+    watch_state_file_for_hang(replica, time_ms);
 }
 
 bool vxc_replica_disk_blocks_message(struct vxc_replica *replica,

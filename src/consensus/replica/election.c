@@ -39,18 +39,18 @@ void vxc_replica_on_primary_known(struct vxc_replica *replica)
 
 /* An impaired member skips one election timeout, so that a healthy one can win. It skips no more,
  * because all may be impaired, or it may have the only up-to-date log. */
-static bool try_abstain(struct vxc_replica *replica, uint64_t time_ms)
+static bool skip_campaign_if_unfit(struct vxc_replica *replica, uint64_t time_ms)
 {
     struct vxc_replica_election *e = &replica->election;
 
-    if (vxc_replica_is_between_epochs(replica)) {
-        return vxc_engine_abstain(replica->engine, time_ms);
+    if (vxc_replica_awaits_epoch_config(replica)) {
+        return vxc_engine_skip_campaign(replica->engine, time_ms);
     }
     if (e->has_abstained || (replica->fitness.impairment == VXC_UNIMPAIRED &&
-                             vxc_replica_resigned_for(replica) == VXC_UNIMPAIRED)) {
+                             vxc_replica_recent_handover_reason(replica) == VXC_UNIMPAIRED)) {
         return false;
     }
-    e->has_abstained = vxc_engine_abstain(replica->engine, time_ms);
+    e->has_abstained = vxc_engine_skip_campaign(replica->engine, time_ms);
     return e->has_abstained;
 }
 
@@ -63,7 +63,7 @@ void vxc_replica_on_engine_timeout(struct vxc_replica *replica, uint64_t time_ms
         vxc_replica_restart_engine(replica);
         vxc_engine_campaign(replica->engine, time_ms);
     }
-    if (!try_abstain(replica, time_ms)) {
+    if (!skip_campaign_if_unfit(replica, time_ms)) {
         vxc_engine_timeout(replica->engine, time_ms);
     }
 }

@@ -25,7 +25,7 @@ const struct vxc_impairment_info vxc_impairments[VXC_IMPAIRMENT_COUNT] = {
     [VXC_IMPAIRED_STOPPING] = {"stopping", "it is shutting down"},
 };
 
-void vxc_replica_note_clients(struct vxc_replica *replica, uint32_t served, uint32_t stranded)
+void vxc_replica_set_client_counts(struct vxc_replica *replica, uint32_t served, uint32_t stranded)
 {
     replica->fitness.served = served;
     replica->fitness.stranded = stranded;
@@ -39,22 +39,22 @@ void vxc_replica_note_shutdown(struct vxc_replica *replica)
 
 /* ---- delays ---- */
 
-uint64_t vxc_replica_slow_ms(const struct vxc_replica *replica)
+uint64_t vxc_replica_slow_threshold_ms(const struct vxc_replica *replica)
 {
     return replica->disk.timeout_ms / 2;
 }
 
-uint64_t vxc_replica_commit_ms(const struct vxc_replica *replica)
+uint64_t vxc_replica_recent_commit_duration_ms(const struct vxc_replica *replica)
 {
-    const struct vxc_delay *commit = &replica->fitness.commit;
+    const struct vxc_stage_delay *commit = &replica->fitness.commit;
     const struct vxc_disk_watch *watch = &replica->state_watch;
     const uint64_t last_ms = VXC_PLANTED(fitness_forgets_last_commit) ? 0 : commit->last_ms;
 
-    return vxc_max_u64(vxc_max_u64(vxc_delay_peak_ms(commit), last_ms),
+    return vxc_max_u64(vxc_max_u64(vxc_stage_delay_peak_ms(commit), last_ms),
                        replica->write_behind.paced && !watch->hangs ? 0 : watch->waiting_ms);
 }
 
-static void measure(struct vxc_replica *replica, uint64_t step_ms)
+static void update_stage_delays(struct vxc_replica *replica, uint64_t step_ms)
 {
     struct vxc_replica_fitness *f = &replica->fitness;
     const struct vxc_write_behind *write_behind = &replica->write_behind;
@@ -64,23 +64,25 @@ static void measure(struct vxc_replica *replica, uint64_t step_ms)
     const bool is_committing = vxc_table_has_frozen_batch(write_behind->table) &&
                                (!write_behind->paced || VXC_PLANTED(fitness_counts_paced_commit));
 
-    vxc_delay_update(&f->log, step_ms, vxc_log_last_index(replica->options.log), durable);
-    vxc_delay_update(&f->quorum, step_ms, replica->role == VXC_ENGINE_LEADER ? durable : 0,
-                     committed);
-    vxc_delay_update(&f->apply, step_ms, vxc_min_u64(committed, durable), replica->applied_index);
-    vxc_delay_update(&f->commit, step_ms, write_behind->committed.index + is_committing,
-                     write_behind->committed.index);
+    vxc_stage_delay_update(&f->log, step_ms, vxc_log_last_index(replica->options.log), durable);
+    vxc_stage_delay_update(&f->quorum, step_ms, replica->role == VXC_ENGINE_LEADER ? durable : 0,
+                           committed);
+    vxc_stage_delay_update(&f->apply, step_ms, vxc_min_u64(committed, durable),
+                           replica->applied_index);
+    vxc_stage_delay_update(&f->commit, step_ms, write_behind->committed.index + is_committing,
+                           write_behind->committed.index);
     /* The peak commit delay is not dropped early: a fast commit may merely be small, and a slow one
      * does not block light writers. */
     if (!VXC_PLANTED(fitness_keeps_log_peak)) {
-        vxc_delay_note_recovery(&f->log, step_ms);
+        vxc_stage_delay_drop_stale_peak(&f->log, step_ms);
     }
     if (!VXC_PLANTED(fitness_keeps_apply_peak)) {
-        vxc_delay_note_recovery(&f->apply, step_ms);
+        vxc_stage_delay_drop_stale_peak(&f->apply, step_ms);
     }
 }
 
-void vxc_replica_note_entry(struct vxc_replica *replica, uint64_t index, uint64_t command_size)
+void vxc_replica_track_largest_command(struct vxc_replica *replica, uint64_t index,
+                                       uint64_t command_size)
 {
     struct vxc_replica_fitness *f = &replica->fitness;
 
@@ -108,20 +110,21 @@ bool vxc_replica_lacks_space(const struct vxc_replica *replica)
  * throttled. */
 static bool has_slow_log(const struct vxc_replica *replica)
 {
-    const bool is_throttled = vxc_replica_is_stalled(replica, VXC_WAIT_WRITE_QUEUE) &&
+    const bool is_throttled = vxc_replica_has_write_waiting_for(replica, VXC_WAIT_WRITE_QUEUE) &&
                               !VXC_PLANTED(fitness_ignores_throttling);
 
     return replica->disk.hangs || replica->fitness.slow_votes.seen ||
-           vxc_delay_current_ms(&replica->fitness.log) *
+           vxc_stage_delay_current_ms(&replica->fitness.log) *
                    (is_throttled ? VXC_THROTTLED_LOG_DIVISOR : 1) >=
-               vxc_replica_slow_ms(replica);
+               vxc_replica_slow_threshold_ms(replica);
 }
 
 /* Clients notice a slow commit only when the changes behind it approach their memory limit. */
-static bool has_slow_state(const struct vxc_replica *replica)
+static bool has_slow_state_commits(const struct vxc_replica *replica)
 {
     return replica->state_watch.hangs ||
-           (vxc_replica_commit_ms(replica) >= vxc_replica_slow_ms(replica) &&
+           (vxc_replica_recent_commit_duration_ms(replica) >=
+                vxc_replica_slow_threshold_ms(replica) &&
             (vxc_write_behind_is_congested(&replica->write_behind, 0, 0) ||
              VXC_PLANTED(fitness_counts_harmless_commit)));
 }
@@ -133,23 +136,25 @@ static bool has_slow_replication(const struct vxc_replica *replica)
      * impairment. */
     const uint64_t delay_ms =
         f->impairment == VXC_IMPAIRED_REPLICATION && !VXC_PLANTED(fitness_late_entry_is_recovery)
-            ? vxc_delay_current_ms(&f->quorum)
+            ? vxc_stage_delay_current_ms(&f->quorum)
             : f->quorum.age_ms;
     const uint64_t size = VXC_PLANTED(limited_large_value_impairs) ? 0 : f->largest_size;
 
-    return delay_ms >= vxc_replica_slow_ms(replica) + size * 1000 / VXC_PEER_BYTES_PER_S_MIN;
+    return delay_ms >=
+           vxc_replica_slow_threshold_ms(replica) + size * 1000 / VXC_PEER_BYTES_PER_S_MIN;
 }
 
-bool vxc_replica_has_stranded_clients(const struct vxc_replica *replica,
-                                      const struct vxc_replica_peer *peer)
+bool vxc_replica_peer_reaches_more_clients(const struct vxc_replica *replica,
+                                           const struct vxc_replica_peer *peer)
 {
     return peer->report.term == replica->term &&
            (peer->report.stranded >= VXC_STRANDED_CLIENTS_MIN ||
             VXC_PLANTED(fitness_trusts_one_client)) &&
-           peer->report.stranded > replica->fitness.served && vxc_replica_is_up(replica, peer->id);
+           peer->report.stranded > replica->fitness.served &&
+           vxc_replica_member_is_up(replica, peer->id);
 }
 
-static enum vxc_impairment find_symptom(const struct vxc_replica *replica)
+static enum vxc_impairment detect_current_impairment(const struct vxc_replica *replica)
 {
     if (replica->fitness.is_stopping && replica->role != VXC_ENGINE_LEADER) {
         return VXC_IMPAIRED_STOPPING;
@@ -160,11 +165,12 @@ static enum vxc_impairment find_symptom(const struct vxc_replica *replica)
     if (has_slow_log(replica)) {
         return VXC_IMPAIRED_LOG;
     }
-    if (has_slow_state(replica)) {
+    if (has_slow_state_commits(replica)) {
         return VXC_IMPAIRED_STATE;
     }
     if (vxc_replica_awaits_snapshot(replica) ||
-        vxc_delay_current_ms(&replica->fitness.apply) >= vxc_replica_slow_ms(replica)) {
+        vxc_stage_delay_current_ms(&replica->fitness.apply) >=
+            vxc_replica_slow_threshold_ms(replica)) {
         return VXC_IMPAIRED_APPLY;
     }
     return has_slow_replication(replica) ? VXC_IMPAIRED_REPLICATION : VXC_UNIMPAIRED;
@@ -173,29 +179,30 @@ static enum vxc_impairment find_symptom(const struct vxc_replica *replica)
 static bool is_cut_off_from_clients(const struct vxc_replica *replica)
 {
     for (uint32_t i = 0; replica->role == VXC_ENGINE_LEADER && i < replica->peers_count; i++) {
-        if (vxc_replica_has_stranded_clients(replica, replica->peers[i])) {
+        if (vxc_replica_peer_reaches_more_clients(replica, replica->peers[i])) {
             return true;
         }
     }
     return false;
 }
 
-void vxc_replica_assess_fitness(struct vxc_replica *replica, uint64_t now_ms)
+void vxc_replica_update_impairment(struct vxc_replica *replica, uint64_t now_ms)
 {
     struct vxc_replica_fitness *f = &replica->fitness;
-    const uint64_t step_ms = vxc_loop_gap_step(f->updated_ms, now_ms, VXC_DELAY_STEP_MS_MAX);
+    const uint64_t step_ms = vxc_loop_gap_capped(f->updated_ms, now_ms, VXC_DELAY_STEP_MS_MAX);
     enum vxc_impairment symptom;
 
     f->updated_ms = now_ms;
     f->impaired_ms += f->impairment != VXC_UNIMPAIRED ? step_ms : 0;
-    measure(replica, step_ms);
-    (void)vxc_episode_update(&f->slow_votes, false, now_ms, 0, VXC_DELAY_PEAK_MS);
+    update_stage_delays(replica, step_ms);
+    (void)vxc_debounced_condition_update(&f->slow_votes, false, now_ms, 0, VXC_DELAY_PEAK_MS);
     if (now_ms - f->assessed_ms < ASSESS_MS) {
         return;
     }
     f->assessed_ms = now_ms;
-    symptom = is_cut_off_from_clients(replica) && !replica->disk.hangs ? VXC_IMPAIRED_CLIENTS
-                                                                       : find_symptom(replica);
+    symptom = is_cut_off_from_clients(replica) && !replica->disk.hangs
+                  ? VXC_IMPAIRED_CLIENTS
+                  : detect_current_impairment(replica);
     if (symptom != VXC_UNIMPAIRED) {
         f->impairment = symptom;
         f->symptom_ms = now_ms;
@@ -205,24 +212,24 @@ void vxc_replica_assess_fitness(struct vxc_replica *replica, uint64_t now_ms)
     }
 }
 
-static uint32_t saturate(uint64_t ms)
+static uint32_t clamp_to_u32(uint64_t ms)
 {
     return (uint32_t)vxc_min_u64(ms, UINT32_MAX);
 }
 
-struct vxc_peer_report vxc_replica_report(const struct vxc_replica *replica)
+struct vxc_peer_health_report vxc_replica_build_health_report(const struct vxc_replica *replica)
 {
     const struct vxc_replica_fitness *f = &replica->fitness;
 
-    return (struct vxc_peer_report){
+    return (struct vxc_peer_health_report){
         .term = replica->term,
         .headroom_bytes =
             replica->space.known ? vxc_space_headroom(&replica->space.disk) : UINT64_MAX,
-        .log_ms = saturate(vxc_delay_peak_ms(&f->log)),
-        .apply_ms = saturate(vxc_delay_peak_ms(&f->apply)),
-        .commit_ms = saturate(vxc_replica_commit_ms(replica)),
+        .log_ms = clamp_to_u32(vxc_stage_delay_peak_ms(&f->log)),
+        .apply_ms = clamp_to_u32(vxc_stage_delay_peak_ms(&f->apply)),
+        .commit_ms = clamp_to_u32(vxc_replica_recent_commit_duration_ms(replica)),
         .stranded = f->stranded_term == replica->term ? f->stranded : 0,
         .impairment = f->impairment,
-        .resigned_for = vxc_replica_resigned_for(replica),
+        .resigned_for = vxc_replica_recent_handover_reason(replica),
     };
 }

@@ -12,7 +12,8 @@
 /* ---- the input of the decision ---- */
 
 /* Members before release 0.4.0 send no report. */
-static bool has_report(const struct vxc_replica *replica, const struct vxc_replica_peer *peer)
+static bool has_health_report_in_term(const struct vxc_replica *replica,
+                                      const struct vxc_replica_peer *peer)
 {
     return peer->report.term == replica->term;
 }
@@ -23,7 +24,7 @@ static enum vxc_impairment impairment_of(const struct vxc_replica *replica,
     if (VXC_PLANTED(heir_ignores_reports)) {
         return VXC_UNIMPAIRED;
     }
-    if (has_report(replica, peer)) {
+    if (has_health_report_in_term(replica, peer)) {
         return peer->report.impairment;
     }
     return vxc_replica_peer_shortage(peer, vxc_replica_now_ms(replica)) != VXC_SHORTAGE_NONE
@@ -38,13 +39,14 @@ static struct vxc_handover_follower describe_follower(const struct vxc_replica *
     const uint64_t match_index = vxc_engine_match_index(replica->engine, peer->id);
     struct vxc_handover_follower follower = {
         .id = peer->id,
-        .report = has_report(replica, peer) ? peer->report : (struct vxc_peer_report){0},
-        .lacks_report = !has_report(replica, peer),
+        .report = has_health_report_in_term(replica, peer) ? peer->report
+                                                           : (struct vxc_peer_health_report){0},
+        .lacks_report = !has_health_report_in_term(replica, peer),
         .is_ahead = match_index > vxc_log_durable_index(log),
         .is_far_behind = vxc_log_bytes_after(log, match_index) > VXC_LOG_UNCOMMITTED_MAX,
-        .had_slow_log =
-            replica->fitness.updated_ms < peer->slow_log_ms + vxc_replica_slow_ms(replica),
-        .has_stranded_clients = vxc_replica_has_stranded_clients(replica, peer),
+        .had_slow_log = replica->fitness.updated_ms <
+                        peer->slow_log_ms + vxc_replica_slow_threshold_ms(replica),
+        .has_stranded_clients = vxc_replica_peer_reaches_more_clients(replica, peer),
         .match_index = match_index,
     };
 
@@ -61,14 +63,14 @@ static void collect_facts(const struct vxc_replica *replica, struct vxc_handover
     vxc_engine_configuration(replica->engine, &newest);
     *facts = (struct vxc_handover_facts){
         .election_timeout_ms = replica->options.election_timeout_ms,
-        .slow_ms = vxc_replica_slow_ms(replica),
+        .slow_ms = vxc_replica_slow_threshold_ms(replica),
         .hang_ms = replica->disk.timeout_ms,
         .impairment = f->impairment,
         .impaired_ms = f->impaired_ms,
-        .log_ms = vxc_delay_current_ms(&f->log),
-        .quorum_ms = vxc_delay_current_ms(&f->quorum),
-        .apply_ms = vxc_delay_current_ms(&f->apply),
-        .commit_ms = vxc_replica_commit_ms(replica),
+        .log_ms = vxc_stage_delay_current_ms(&f->log),
+        .quorum_ms = vxc_stage_delay_current_ms(&f->quorum),
+        .apply_ms = vxc_stage_delay_current_ms(&f->apply),
+        .commit_ms = vxc_replica_recent_commit_duration_ms(replica),
         .log_hangs = replica->disk.hangs,
         .state_hangs = replica->state_watch.hangs,
         .behind_ms = replica->disk.behind_ms,
@@ -81,7 +83,7 @@ static void collect_facts(const struct vxc_replica *replica, struct vxc_handover
     for (uint32_t i = 0; i < newest.count; i++) {
         const uint64_t id = newest.members[i].id;
 
-        if (newest.members[i].role == VXC_MEMBER_VOTER && vxc_replica_is_up(replica, id)) {
+        if (newest.members[i].role == VXC_MEMBER_VOTER && vxc_replica_member_is_up(replica, id)) {
             facts->followers[facts->follower_count++] =
                 describe_follower(replica, vxc_replica_peer(replica, id));
         }
@@ -99,7 +101,7 @@ static int check_transferee(const struct vxc_replica *replica, uint64_t id, stru
     vxc_engine_configuration(replica->engine, &newest);
     at = vxc_configuration_find(&newest, id);
     if (at < 0) {
-        return vxc_membership_not_found(&newest, id, err);
+        return vxc_membership_not_found_error(&newest, id, err);
     }
     if (id == replica->options.node_id) {
         return vxc_error_set(err, VXC_EINVAL, "member %" PRIu64 " is already the primary", id);
@@ -111,7 +113,7 @@ static int check_transferee(const struct vxc_replica *replica, uint64_t id, stru
             " is a standby, and only a voter can become the primary: promote it first",
             id);
     }
-    if (!vxc_replica_is_up(replica, id)) {
+    if (!vxc_replica_member_is_up(replica, id)) {
         return vxc_error_set(err, VXC_EINVAL, "member %" PRIu64 " is unreachable", id);
     }
     impairment = impairment_of(replica, vxc_replica_peer(replica, id));
@@ -129,7 +131,7 @@ int vxc_replica_transfer(struct vxc_replica *replica, uint64_t id, struct vxc_er
     /* A new primary may be unable to get ready, and must then be able to give up the role. */
     const bool is_starting =
         !replica->ready && !replica->stopping && vxc_engine_can_submit(replica->engine);
-    int rv = is_starting ? 0 : vxc_replica_check_change_allowed(replica, err);
+    int rv = is_starting ? 0 : vxc_replica_check_can_change_members(replica, err);
 
     rv = rv != 0 || id == 0 ? rv : check_transferee(replica, id, err);
     if (rv != 0) {
@@ -149,7 +151,7 @@ int vxc_replica_transfer(struct vxc_replica *replica, uint64_t id, struct vxc_er
 
 /* ---- an impaired primary ---- */
 
-enum vxc_impairment vxc_replica_resigned_for(const struct vxc_replica *replica)
+enum vxc_impairment vxc_replica_recent_handover_reason(const struct vxc_replica *replica)
 {
     const struct vxc_replica_handover *h = &replica->handover;
 
@@ -164,7 +166,7 @@ bool vxc_replica_will_hand_over(const struct vxc_replica *replica)
         return false;
     }
     collect_facts(replica, &facts);
-    return vxc_handover_can_provide_space(&facts);
+    return vxc_handover_would_fix_shortage(&facts);
 }
 
 static void begin_handover(struct vxc_replica *replica, uint64_t now_ms)
@@ -183,7 +185,7 @@ static void begin_handover(struct vxc_replica *replica, uint64_t now_ms)
         .transferee = transferee,
         .reason = reason,
         .begun_ms = now_ms,
-        .hold_ms = vxc_handover_hold_ms(&facts),
+        .hold_ms = vxc_handover_cooldown_ms(&facts),
     };
     if (vxc_engine_can_submit(replica->engine)) {
         /* the result is ignored: continue_handover() times out a failed transfer */
@@ -204,7 +206,8 @@ static void continue_handover(struct vxc_replica *replica, uint64_t now_ms)
 
     if (h->term == replica->term && replica->role == VXC_ENGINE_LEADER &&
         vxc_handover_affects_quorum(h->reason)) {
-        if (vxc_engine_has_handed_over(replica->engine) || now_ms >= h->begun_ms + timeout_ms) {
+        if (vxc_engine_has_sent_timeout_now(replica->engine) ||
+            now_ms >= h->begun_ms + timeout_ms) {
             h->draining_index =
                 h->reason == VXC_IMPAIRED_LOG ? vxc_log_last_index(replica->options.log) : 0;
             vxc_replica_step_down(replica);
@@ -214,7 +217,7 @@ static void continue_handover(struct vxc_replica *replica, uint64_t now_ms)
     }
 }
 
-void vxc_replica_hand_over(struct vxc_replica *replica, uint64_t now_ms)
+void vxc_replica_hand_over_if_impaired(struct vxc_replica *replica, uint64_t now_ms)
 {
     if (replica->restart_engine) {
         return;

@@ -64,32 +64,32 @@ struct vxc_replica_lag {
     struct vxc_peer_lag_result results[VXC_LAG_RESULTS_MAX]; /* not applied yet, oldest first */
 };
 
-struct vxc_logged_site {
+struct vxc_unapplied_member_site {
     uint64_t id;
     uint64_t index, term; /* the entry that sets the site */
     char name[VXC_SITE_TEXT_SIZE];
 };
 
-struct vxc_replica_sites {
+struct vxc_replica_unapplied_sites {
     uint64_t index, term; /* the last entry scanned */
     uint32_t count;
-    struct vxc_logged_site logged[VXC_REPLICA_PEERS_MAX];
+    struct vxc_unapplied_member_site logged[VXC_REPLICA_PEERS_MAX];
 };
 
-struct vxc_survey_response {
+struct vxc_failover_polled_member {
     uint64_t id;
     uint64_t sent_ms; /* when the request was sent */
-    struct vxc_peer_survey_result result;
+    struct vxc_peer_failover_poll_result result;
     /* the member's first response; its log may have grown since */
-    struct vxc_peer_survey_result first;
+    struct vxc_peer_failover_poll_result first;
     bool was_source;
     const char *failure; /* why the member's log could not be copied */
 };
 
-struct vxc_adoption {
-    uint64_t source;                    /* the member whose log is copied; 0 = none */
-    struct vxc_peer_survey_result goal; /* the end of the source's log */
-    uint64_t index;                     /* the entries after this one are requested */
+struct vxc_failover_log_copy {
+    uint64_t source;                           /* the member whose log is copied; 0 = none */
+    struct vxc_peer_failover_poll_result goal; /* the end of the source's log */
+    uint64_t index;                            /* the entries after this one are requested */
     uint64_t progress_ms, due_ms;
     uint64_t raised_term; /* the last term stored as this node's vote because of copied entries */
     bool is_done;         /* the copy has stopped short of `goal`, as in a dry run */
@@ -98,7 +98,7 @@ struct vxc_adoption {
 
 enum vxc_failover_phase {
     VXC_FAILOVER_IDLE,
-    VXC_FAILOVER_SURVEY,
+    VXC_FAILOVER_POLLING,
     VXC_FAILOVER_PROMISE,
     VXC_FAILOVER_START
 };
@@ -119,9 +119,9 @@ struct vxc_replica_failover {
     uint32_t expected_promises;
     uint64_t first_writer; /* the member that writes the epoch's first entries */
     struct vxc_peer_failover request;
-    struct vxc_adoption adoption;
+    struct vxc_failover_log_copy log_copy;
     uint32_t response_count;
-    struct vxc_survey_response responses[VXC_CONFIGURATION_MEMBERS_MAX];
+    struct vxc_failover_polled_member responses[VXC_CONFIGURATION_MEMBERS_MAX];
 };
 
 struct vxc_replica_peer {
@@ -140,34 +140,35 @@ struct vxc_replica_peer {
     uint64_t digest_index, digest; /* as reported for its last checkpoint */
     bool digest_compared;
     struct vxc_outbox outbox;
-    struct vxc_flow flow;       /* entries in flight to the peer */
-    uint64_t appended_ms;       /* loop clock: when the last append or heartbeat was sent */
-    uint64_t drained_ms;        /* when the outbox became empty; 0 = a batch is being sent */
-    bool lost_log;              /* already logged that the entries it needs are gone */
-    uint64_t probed_round;      /* round of the last probe sent */
-    uint64_t answered_round;    /* highest round answered in this node's term */
+    struct vxc_flow_control flow; /* entries in flight to the peer */
+    uint64_t appended_ms;         /* loop clock: when the last append or heartbeat was sent */
+    uint64_t drained_ms;          /* when the outbox became empty; 0 = a batch is being sent */
+    bool lost_log;                /* already logged that the entries it needs are gone */
+    uint64_t probed_round;        /* round of the last probe sent */
+    uint64_t answered_round;      /* highest round answered in this node's term */
     uint32_t probes_unanswered; /* probes in flight; lost ones count until the newest is answered */
     struct vxc_lag_bound lag;
     uint32_t round_trip_ms; /* as reported by the peer; 0 = unknown */
     /* `lag_result` is sent once a quorum confirms this ReadIndex round; 0 = none */
     uint64_t lag_round;
     struct vxc_peer_lag_result lag_result;
-    struct vxc_peer_report report; /* valid only in report.term */
-    uint64_t slow_log_ms;          /* when the peer last reported a slow log */
-    uint64_t urgent_ms;            /* when the last urgent message was sent */
+    struct vxc_peer_health_report report; /* valid only in report.term */
+    uint64_t slow_log_ms;                 /* when the peer last reported a slow log */
+    uint64_t urgent_ms;                   /* when the last urgent message was sent */
 };
 
-struct vxc_replica_contact {
+struct vxc_replica_report_times {
     uint64_t term, reported_ms, padded_ms;
 };
 
 struct vxc_replica_fitness {
-    struct vxc_delay log, quorum, apply, commit;
+    struct vxc_stage_delay log, quorum, apply, commit;
     uint64_t largest_index, largest_size; /* the entry in flight with the largest commands */
     /* clients that reach this primary, and clients that reach only this follower */
     uint32_t served, stranded;
-    uint64_t stranded_term;        /* the term in which `stranded` was counted */
-    struct vxc_episode slow_votes; /* slow stores of a vote, which count as a slow log */
+    uint64_t stranded_term; /* the term in which `stranded` was counted */
+    struct vxc_debounced_condition
+        slow_votes; /* slow stores of a vote, which count as a slow log */
     bool is_stopping;
     enum vxc_impairment impairment;
     uint64_t impaired_ms; /* duration of the impairment */
@@ -194,7 +195,7 @@ struct vxc_replica_election {
     bool has_abstained;
 };
 
-struct vxc_replica_queue {
+struct vxc_replica_write_queue_rate {
     uint64_t recent_bytes; /* bytes of applied proposals; decays exponentially */
     uint64_t applied_bytes, measured_ms;
 };
@@ -218,7 +219,7 @@ struct vxc_replica_space {
     uint64_t recycle_max;   /* bytes that the disk can spare for segments awaiting recycling */
 };
 
-struct vxc_reclaim_wait {
+struct vxc_freed_space_wait {
     uint64_t index; /* writes wait until this entry is in the store; 0 = no wait */
     uint64_t deadline_ms;
     uint64_t paused_until_ms;
@@ -230,9 +231,9 @@ struct vxc_replica_admission {
     bool log_accepts_removals;
     bool log_could_recycle; /* a segment could be recycled when log_error occurred */
     uint64_t log_retry_ms;  /* when log_error expires */
-    enum vxc_shortage quorum;
+    enum vxc_resource_shortage quorum;
     uint64_t reports_until_ms; /* when the last report of any peer expires */
-    struct vxc_reclaim_wait reclaim;
+    struct vxc_freed_space_wait reclaim;
     uint64_t quota_in_flight;
     /* Sizes in bytes from which the extra growth allowed to session state is measured; 0 = not yet
      * known. */
@@ -243,7 +244,7 @@ struct vxc_replica_admission {
     uint64_t totals[VXC_ADMISSION_COUNT];
 };
 
-struct vxc_replica_remote {
+struct vxc_replica_remote_standbys {
     uint64_t standbys[VXC_CONFIGURATION_MEMBERS_MAX]; /* the standbys outside this node's site */
     uint32_t count;
     bool is_follower; /* this node is a standby of a primary in another site */
@@ -262,7 +263,7 @@ struct vxc_replica_retention {
 };
 
 struct vxc_replica_time {
-    struct vxc_stamp stamp;
+    struct vxc_time_anchor stamp;
     struct vxc_stamped_entry last_entry; /* the last command entry recovered or received */
     /* the term in which this node has stamped entries after last_entry; 0 = none */
     uint64_t primary_term;
@@ -279,12 +280,12 @@ struct vxc_replica_time {
 };
 
 /* The membership change of this primary; all zero if there is none. */
-struct vxc_replica_change {
+struct vxc_replica_member_change {
     enum vxc_membership_change kind;
     uint64_t id;
     char target[VXC_SITE_TEXT_SIZE]; /* target site, if this is a switchover step; "" = none */
     struct vxc_proposal *proposal;
-    uint64_t roll_call; /* the probe round that the change waits for; 0 = none */
+    uint64_t liveness_round; /* the probe round that the change waits for; 0 = none */
     uint64_t probed_ms, deadline_ms;
     uint64_t index, term; /* the configuration entry, once submitted */
 };
@@ -298,7 +299,7 @@ struct vxc_replica_topology {
     uint64_t due_ms;
 };
 
-struct vxc_replica_reclaim {
+struct vxc_replica_row_removal_budget {
     uint64_t term;        /* the term as primary for which the other fields are valid */
     uint64_t budget_rows; /* rows that may be removed before the next checkpoint */
     /* rows that client writes have added to budget_rows since the last removal was proposed */
@@ -326,7 +327,7 @@ struct vxc_replica {
     struct vxc_proposals proposals;
     struct vxc_write_behind write_behind;
     struct vxc_replica_time time;
-    struct vxc_replica_reclaim reclaim;
+    struct vxc_replica_row_removal_budget reclaim;
     bool stopping;
 
     /* as last reported to the owner */
@@ -361,7 +362,7 @@ struct vxc_replica {
     uint64_t no_space_total;       /* votes, entries and snapshots that could not be stored */
     struct vxc_replica_admission admission;
     struct vxc_replica_space space;
-    struct vxc_replica_remote remote;
+    struct vxc_replica_remote_standbys remote;
     struct vxc_replica_retention retention;
     struct vxc_disk_watch disk;
     /* leader of a newer term that cannot be stored yet; 0 = none */
@@ -373,9 +374,9 @@ struct vxc_replica {
     /* ---- detection of hung disks and other impairments ---- */
     struct vxc_disk_watch state_watch;
     struct vxc_replica_fitness fitness;
-    struct vxc_replica_contact contact;
+    struct vxc_replica_report_times contact;
     struct vxc_replica_handover handover;
-    struct vxc_replica_queue queue;
+    struct vxc_replica_write_queue_rate queue;
     struct vxc_replica_election election;
 
     /* members */
@@ -384,7 +385,7 @@ struct vxc_replica {
     uint32_t peers_count;
     uint64_t receiving_from; /* sender of the message being processed */
     struct vxc_read_index reads;
-    struct vxc_replica_change change;
+    struct vxc_replica_member_change change;
     struct vxc_replica_topology topology;
     struct vxc_buffer outgoing; /* payloads read from disk for the last outgoing append */
     struct vxc_engine_entry outgoing_entries[VXC_PEER_ENTRIES_MAX];
@@ -396,7 +397,7 @@ struct vxc_replica {
     struct vxc_buffer install_configuration;
 
     /* sites */
-    struct vxc_replica_sites sites;
+    struct vxc_replica_unapplied_sites sites;
     struct vxc_replica_lag lag;
     struct vxc_replica_failover failover;
     bool diverged;
@@ -436,12 +437,12 @@ void vxc_replica_restart_engine(struct vxc_replica *replica);
 
 /* Once per turn, after apply. Returns ms until the next lag request. */
 uint64_t vxc_replica_measure_lag(struct vxc_replica *replica, uint64_t now_ms);
-void vxc_replica_on_lag(struct vxc_replica *replica, struct vxc_replica_peer *peer,
-                        const struct vxc_peer_lag *request);
+void vxc_replica_on_lag_request(struct vxc_replica *replica, struct vxc_replica_peer *peer,
+                                const struct vxc_peer_lag_request *request);
 void vxc_replica_on_lag_result(struct vxc_replica *replica,
                                const struct vxc_peer_lag_result *result);
 /* Call once `term` is known to have had a primary: discards a lag measured in an older epoch. */
-void vxc_replica_discard_older_lag(struct vxc_replica *replica, uint64_t term);
+void vxc_replica_discard_lag_of_old_epoch(struct vxc_replica *replica, uint64_t term);
 /* Call when a quorum has confirmed this read round. */
 void vxc_replica_respond_to_lag_requests(struct vxc_replica *replica, uint64_t round);
 uint64_t vxc_replica_member_lag_ms(const struct vxc_replica *replica, uint64_t id);
@@ -454,17 +455,17 @@ int vxc_replica_check_epoch(struct vxc_replica *replica, const struct vxc_engine
 /* Removes the entries from `index` on in favor of a log that ends in `term`. Entries of another
  * epoch are passed to on_discard first. VXC_ENOSPC and VXC_ENOMEM leave the log unchanged. */
 int vxc_replica_truncate(struct vxc_replica *replica, uint64_t index, uint64_t term);
-uint64_t vxc_replica_configured_epoch(const struct vxc_replica *replica);
+uint64_t vxc_replica_newest_config_epoch(const struct vxc_replica *replica);
 /* Whether the node's term belongs to an epoch whose configuration is not in its log yet. It must
  * not campaign then, because it would ask the old voters. */
-bool vxc_replica_is_between_epochs(const struct vxc_replica *replica);
+bool vxc_replica_awaits_epoch_config(const struct vxc_replica *replica);
 /* The newest epoch for which the log has both the configuration and an entry of an elected
  * primary. */
-uint64_t vxc_replica_elected_epoch(const struct vxc_replica *replica);
+uint64_t vxc_replica_newest_epoch_with_primary(const struct vxc_replica *replica);
 /* Whether the node's term belongs to an epoch that has had no primary, according to its log. */
 bool vxc_replica_failover_is_incomplete(const struct vxc_replica *replica);
 uint64_t vxc_replica_last_term(const struct vxc_replica *replica);
-bool vxc_replica_share_site(const struct vxc_replica *replica, uint64_t a, uint64_t b);
+bool vxc_replica_members_share_site(const struct vxc_replica *replica, uint64_t a, uint64_t b);
 /* Whether the newest configuration has a voter outside the site of `member`. */
 bool vxc_replica_has_voter_in_other_site(const struct vxc_replica *replica, uint64_t member);
 
@@ -472,13 +473,13 @@ bool vxc_replica_has_voter_in_other_site(const struct vxc_replica *replica, uint
 
 /* Scans about bytes_max of the unapplied log for vxc_replica_site(). Returns true if more is
  * left. */
-bool vxc_replica_scan_sites(struct vxc_replica *replica, uint64_t bytes_max);
+bool vxc_replica_scan_log_for_sites(struct vxc_replica *replica, uint64_t bytes_max);
 
 /* ---- sites/switchover.c ---- */
 
 /* VXC_ENOTFOUND if no member is in the site; the text lists the sites. */
-int vxc_replica_find_site(const struct vxc_replica *replica, const char *site,
-                          struct vxc_error *err);
+int vxc_replica_check_site_exists(const struct vxc_replica *replica, const char *site,
+                                  struct vxc_error *err);
 
 /* Checks that the reachable members allow a switchover to the site. */
 int vxc_replica_check_switchover(const struct vxc_replica *replica, const char *site,
@@ -488,44 +489,46 @@ int vxc_replica_check_switchover(const struct vxc_replica *replica, const char *
 
 /* Once per turn. Returns ms until the next call. */
 uint64_t vxc_replica_coordinate_failover(struct vxc_replica *replica);
-void vxc_replica_on_survey_result(struct vxc_replica *replica, uint64_t id,
-                                  const struct vxc_peer_survey_result *result);
+void vxc_replica_on_failover_poll_result(struct vxc_replica *replica, uint64_t id,
+                                         const struct vxc_peer_failover_poll_result *result);
 void vxc_replica_abort_failover(struct vxc_replica *replica);
 /* Compares the ends of two logs, as an election does. */
-bool vxc_survey_is_more_recent(const struct vxc_peer_survey_result *a,
-                               const struct vxc_peer_survey_result *b);
+bool vxc_failover_log_is_more_recent(const struct vxc_peer_failover_poll_result *a,
+                                     const struct vxc_peer_failover_poll_result *b);
 
 /* ---- sites/log_copy.c ---- */
 
-void vxc_replica_begin_adoption(struct vxc_replica *replica,
-                                const struct vxc_survey_response *source);
+void vxc_replica_begin_log_copy(struct vxc_replica *replica,
+                                const struct vxc_failover_polled_member *source);
 /* 0: complete; VXC_EBUSY: in progress; VXC_ECONFLICT: log_copy.failure has the reason. */
-int vxc_replica_continue_adoption(struct vxc_replica *replica, uint64_t now_ms);
-void vxc_replica_on_log_entries(struct vxc_replica *replica, uint64_t id,
-                                const struct vxc_engine_message *m);
+int vxc_replica_continue_log_copy(struct vxc_replica *replica, uint64_t now_ms);
+void vxc_replica_on_log_copy_entries(struct vxc_replica *replica, uint64_t id,
+                                     const struct vxc_engine_message *m);
 /* Fills in a VXC_PEER_LOG that has only its prev_index, just before it is sent. */
-void vxc_replica_fill_log_message(struct vxc_replica *replica, struct vxc_peer_message *message);
+void vxc_replica_fill_log_copy_message(struct vxc_replica *replica,
+                                       struct vxc_peer_message *message);
 
 /* ---- sites/promise.c ---- */
 
-struct vxc_peer_survey_result vxc_replica_on_survey(struct vxc_replica *replica,
-                                                    uint64_t coordinator,
-                                                    const struct vxc_peer_survey *survey);
+struct vxc_peer_failover_poll_result
+vxc_replica_on_failover_poll(struct vxc_replica *replica, uint64_t coordinator,
+                             const struct vxc_peer_failover_poll *survey);
 void vxc_replica_on_failover(struct vxc_replica *replica, uint64_t coordinator,
                              const struct vxc_peer_failover *request);
 /* The command and the configuration that this node would write for the failover request. */
-void vxc_replica_plan_epoch(const struct vxc_replica *replica,
-                            const struct vxc_peer_failover *request, struct vxc_failover *failover,
-                            struct vxc_configuration *next);
+void vxc_replica_plan_failover_entries(const struct vxc_replica *replica,
+                                       const struct vxc_peer_failover *request,
+                                       struct vxc_failover *failover,
+                                       struct vxc_configuration *next);
 /* Lists the members in the site of member `of`, and returns their number. */
 uint32_t vxc_replica_site_members(const struct vxc_replica *replica, uint64_t of, uint32_t *ids);
 bool vxc_failover_has_voter(const struct vxc_peer_failover *request, uint64_t id);
 /* Whether a failover to this node's site removes the member. */
-bool vxc_replica_failover_removes(const struct vxc_replica *replica, uint64_t id);
-bool vxc_replica_can_store(const struct vxc_replica *replica);
+bool vxc_replica_failover_removes_member(const struct vxc_replica *replica, uint64_t id);
+bool vxc_replica_can_write_log_and_vote(const struct vxc_replica *replica);
 
 /* Bytes of log kept below the base for slow followers, without retention: one segment. */
-uint64_t vxc_replica_trailing_bytes(const struct vxc_replica *replica);
+uint64_t vxc_replica_default_trailing_log_bytes(const struct vxc_replica *replica);
 
 /* ---- apply.c ---- */
 
@@ -536,7 +539,7 @@ bool vxc_replica_apply_committed(struct vxc_replica *replica);
 /* The last entry that is applied, or partly applied and paused. It is committed, and its commands
  * may be acknowledged. */
 uint64_t vxc_replica_applied_or_paused_index(const struct vxc_replica *replica);
-void vxc_replica_finish_entry(struct vxc_replica *replica);
+void vxc_replica_finish_paused_entry(struct vxc_replica *replica);
 
 void vxc_replica_install_fsm_hooks(struct vxc_replica *replica);
 
@@ -563,28 +566,28 @@ int vxc_replica_submit_entry(struct vxc_replica *replica, const struct vxc_engin
                              uint16_t type, struct vxc_slice payload);
 void vxc_replica_fail_proposal(void *data, struct vxc_proposal *proposal, int code);
 /* Fails all pending proposals, reads and membership changes. */
-void vxc_replica_fail_all(struct vxc_replica *replica, int open_code);
+void vxc_replica_fail_pending_requests(struct vxc_replica *replica, int open_code);
 
 /* ---- members.c ---- */
 
 /* Whether the member has sent a message within an election timeout. */
-bool vxc_replica_is_up(const struct vxc_replica *replica, uint64_t id);
+bool vxc_replica_member_is_up(const struct vxc_replica *replica, uint64_t id);
 /* Whether the member is up and, if a membership change is waiting for a liveness probe, has
  * answered it. */
-bool vxc_replica_passes_roll_call(const struct vxc_replica *replica, uint64_t id);
+bool vxc_replica_member_is_confirmed_up(const struct vxc_replica *replica, uint64_t id);
 /* 0 if a membership change may begin. */
-int vxc_replica_check_change_allowed(const struct vxc_replica *replica, struct vxc_error *err);
+int vxc_replica_check_can_change_members(const struct vxc_replica *replica, struct vxc_error *err);
 /* `target` is the site of the switchover that makes the change, or "". */
 int vxc_replica_change_members(struct vxc_replica *replica, enum vxc_membership_change kind,
                                uint64_t id, const char *target, struct vxc_proposal *proposal,
                                struct vxc_error *err);
 /* Once per turn: submits or refuses a membership change that waits for its liveness probes. Returns
  * ms until the next call. */
-uint64_t vxc_replica_continue_roll_call(struct vxc_replica *replica, uint64_t now_ms);
+uint64_t vxc_replica_continue_liveness_check(struct vxc_replica *replica, uint64_t now_ms);
 void vxc_replica_on_configuration_applied(struct vxc_replica *replica,
                                           const struct vxc_log_entry *entry);
 /* Fails the pending membership change when this node stops being the primary. */
-void vxc_replica_abort_change(struct vxc_replica *replica);
+void vxc_replica_abort_member_change(struct vxc_replica *replica);
 
 /* ---- topology.c ---- */
 
@@ -600,9 +603,9 @@ int vxc_replica_write_topology(struct vxc_replica *replica, struct vxc_proposal 
 /* ---- reclaim.c ---- */
 
 /* Counts expired rows; a primary also proposes removals. Returns ms until the next call. */
-uint64_t vxc_replica_reclaim(struct vxc_replica *replica, uint64_t now_ms);
+uint64_t vxc_replica_reclaim_dead_rows(struct vxc_replica *replica, uint64_t now_ms);
 /* The flags of an entry that this node creates now. */
-uint8_t vxc_replica_entry_flags(const struct vxc_replica *replica);
+uint8_t vxc_replica_next_entry_expiry_flags(const struct vxc_replica *replica);
 
 /* ---- time.c ---- */
 
@@ -619,16 +622,16 @@ bool vxc_replica_awaits_time_record(struct vxc_replica *replica);
 /* Replaces the time record synchronously, for a caller that also waits for the log. */
 void vxc_replica_store_time_record(struct vxc_replica *replica);
 /* Call when this node has become the primary of `term`. */
-void vxc_replica_begin_primary_time(struct vxc_replica *replica, uint64_t term);
+void vxc_replica_start_time_as_primary(struct vxc_replica *replica, uint64_t term);
 /* The stamp for an entry that this node creates now. */
 uint64_t vxc_replica_take_stamp(struct vxc_replica *replica);
 /* Whether the state has deadlines that passed before this primary's term or during a pause. */
-bool vxc_replica_has_overdue(struct vxc_replica *replica);
+bool vxc_replica_has_overdue_expiries(struct vxc_replica *replica);
 /* Submits an entry that expires overdue deadlines. Returns false if none is left, or no entry can
  * be submitted. */
 bool vxc_replica_expire_overdue(struct vxc_replica *replica);
 /* An idle primary logs cluster time while a deadline is pending. Returns ms until the next tick. */
-uint64_t vxc_replica_tick(struct vxc_replica *replica);
+uint64_t vxc_replica_log_time_if_due(struct vxc_replica *replica);
 /* Before a clean stop: stores the time record; a single node also logs the time. */
 void vxc_replica_save_time(struct vxc_replica *replica);
 
@@ -652,39 +655,40 @@ bool vxc_replica_disk_blocks_message(struct vxc_replica *replica,
 
 /* Call after the engine has received an append from this member. */
 void vxc_replica_on_append(struct vxc_replica *replica, uint64_t id);
-void vxc_replica_on_report(struct vxc_replica *replica, struct vxc_replica_peer *peer,
-                           const struct vxc_peer_report *report);
+void vxc_replica_on_health_report(struct vxc_replica *replica, struct vxc_replica_peer *peer,
+                                  const struct vxc_peer_health_report *report);
 
 /* ---- queue.c ---- */
 
 /* Once per turn, after apply. */
-void vxc_replica_measure_queue(struct vxc_replica *replica, uint64_t now_ms);
+void vxc_replica_measure_write_throughput(struct vxc_replica *replica, uint64_t now_ms);
 
 /* ---- fitness.c ---- */
 
 /* Once per turn, after apply and the flush. */
-void vxc_replica_assess_fitness(struct vxc_replica *replica, uint64_t now_ms);
+void vxc_replica_update_impairment(struct vxc_replica *replica, uint64_t now_ms);
 bool vxc_replica_lacks_space(const struct vxc_replica *replica); /* on disk or in memory */
 /* Records that this primary has submitted an entry whose commands have this average size. */
-void vxc_replica_note_entry(struct vxc_replica *replica, uint64_t index, uint64_t command_size);
-struct vxc_peer_report vxc_replica_report(const struct vxc_replica *replica);
+void vxc_replica_track_largest_command(struct vxc_replica *replica, uint64_t index,
+                                       uint64_t command_size);
+struct vxc_peer_health_report vxc_replica_build_health_report(const struct vxc_replica *replica);
 /* The delay of the log, quorum, apply or commit from which the member counts as impaired. */
-uint64_t vxc_replica_slow_ms(const struct vxc_replica *replica);
+uint64_t vxc_replica_slow_threshold_ms(const struct vxc_replica *replica);
 /* How long recent commits to the state file have taken. */
-uint64_t vxc_replica_commit_ms(const struct vxc_replica *replica);
+uint64_t vxc_replica_recent_commit_duration_ms(const struct vxc_replica *replica);
 /* Whether `peer` would serve more clients than this primary does. */
-bool vxc_replica_has_stranded_clients(const struct vxc_replica *replica,
-                                      const struct vxc_replica_peer *peer);
+bool vxc_replica_peer_reaches_more_clients(const struct vxc_replica *replica,
+                                           const struct vxc_replica_peer *peer);
 
 /* ---- handover.c ---- */
 
-/* Once per turn, after vxc_replica_assess_fitness(): an impaired primary gives up its role. */
-void vxc_replica_hand_over(struct vxc_replica *replica, uint64_t now_ms);
+/* Once per turn, after vxc_replica_update_impairment(): an impaired primary gives up its role. */
+void vxc_replica_hand_over_if_impaired(struct vxc_replica *replica, uint64_t now_ms);
 /* Whether this primary lacks space, and will transfer its role if that lasts. */
 bool vxc_replica_will_hand_over(const struct vxc_replica *replica);
 /* The impairment for which this node gave up the primary role; VXC_UNIMPAIRED after the
  * cooldown. */
-enum vxc_impairment vxc_replica_resigned_for(const struct vxc_replica *replica);
+enum vxc_impairment vxc_replica_recent_handover_reason(const struct vxc_replica *replica);
 
 /* ---- election.c ---- */
 
@@ -707,23 +711,24 @@ enum vxc_admission vxc_replica_admit(struct vxc_replica *replica, const struct v
 enum vxc_admission vxc_replica_admit_entry(struct vxc_replica *replica,
                                            enum vxc_write_class write_class, uint64_t size);
 /* Records that a write waits for this reason, and starts the work that ends the wait. */
-void vxc_replica_record_wait(struct vxc_replica *replica, enum vxc_admission decision);
+void vxc_replica_record_write_wait(struct vxc_replica *replica, enum vxc_admission decision);
 /* Suspends appends briefly after VXC_ENOSPC or VXC_ENOMEM. A follower reports the error. */
-void vxc_replica_back_off(struct vxc_replica *replica, int error);
+void vxc_replica_suspend_appends(struct vxc_replica *replica, int error);
 /* Reports the log's error to the primary, unless a truncation is about to resolve it. */
-void vxc_replica_report_log_error(struct vxc_replica *replica, uint64_t primary);
+void vxc_replica_send_log_error_to_primary(struct vxc_replica *replica, uint64_t primary);
 void vxc_replica_on_shortage(struct vxc_replica *replica, struct vxc_replica_peer *peer,
-                             enum vxc_shortage shortage);
+                             enum vxc_resource_shortage shortage);
 /* The most severe of the peer's reports that have not expired. */
-enum vxc_shortage vxc_replica_peer_shortage(const struct vxc_replica_peer *peer, uint64_t now_ms);
+enum vxc_resource_shortage vxc_replica_peer_shortage(const struct vxc_replica_peer *peer,
+                                                     uint64_t now_ms);
 
 static inline bool vxc_replica_log_is_blocked(const struct vxc_replica *replica)
 {
     return replica->admission.log_error != 0 && !replica->admission.log_accepts_removals;
 }
 
-static inline bool vxc_replica_is_stalled(const struct vxc_replica *replica,
-                                          enum vxc_admission wait)
+static inline bool vxc_replica_has_write_waiting_for(const struct vxc_replica *replica,
+                                                     enum vxc_admission wait)
 {
     return ((replica->admission.stalls | replica->admission.previous_stalls) & 1u << wait) != 0;
 }
@@ -731,7 +736,7 @@ static inline bool vxc_replica_is_stalled(const struct vxc_replica *replica,
 /* ---- space.c ---- */
 
 /* Whether writes need the disk space that snapshots hold in the state file or in the log. */
-bool vxc_replica_needs_held_space(const struct vxc_replica *replica);
+bool vxc_replica_must_free_snapshot_space(const struct vxc_replica *replica);
 /* Measures the disk space and acts on it. Returns ms until the next call. */
 uint64_t vxc_replica_watch_space(struct vxc_replica *replica, uint64_t now_ms);
 /* Starts growing the log segments from their small initial size to fit the largest entry, and the
@@ -740,61 +745,62 @@ void vxc_replica_grow_storage(struct vxc_replica *replica);
 /* Whether the log drops every segment as early as possible. */
 bool vxc_replica_keeps_log_short(const struct vxc_replica *replica);
 /* The current measurement and backlog; NULL if the disk is unknown or has ample space. */
-const struct vxc_space *vxc_replica_space_if_scarce(struct vxc_replica *replica,
-                                                    struct vxc_space_backlog *backlog);
+const struct vxc_space *vxc_replica_disk_space_if_low(struct vxc_replica *replica,
+                                                      struct vxc_space_backlog *backlog);
 /* Bytes of the state once all accepted writes are committed, at most. */
 uint64_t vxc_replica_state_bytes(const struct vxc_replica *replica);
 /* Whether the open entry changes as many pages as one commit has disk space for. */
-bool vxc_replica_entry_fills_commit(const struct vxc_replica *replica);
+bool vxc_replica_open_entry_at_disk_limit(const struct vxc_replica *replica);
 /* Shortens an append to the entries that this follower has disk space for. */
-void vxc_replica_limit_append(struct vxc_replica *replica, struct vxc_engine_message *message);
+void vxc_replica_trim_append_to_disk_space(struct vxc_replica *replica,
+                                           struct vxc_engine_message *message);
 /* Whether a follower that is making progress has not stored this entry yet. */
-bool vxc_replica_follower_needs(const struct vxc_replica *replica, uint64_t index);
+bool vxc_replica_follower_needs_entry(const struct vxc_replica *replica, uint64_t index);
 bool vxc_replica_disk_is_full(const struct vxc_replica *replica);
 /* Records that a write or entry of this size did not fit on the disk. */
-void vxc_replica_record_refusal(struct vxc_replica *replica, uint64_t size);
+void vxc_replica_record_disk_full_refusal(struct vxc_replica *replica, uint64_t size);
 
 /* ---- sites/remote.c ---- */
 
 /* Once per turn, before the log is trimmed and messages are sent. */
 void vxc_replica_update_remote_standbys(struct vxc_replica *replica, uint64_t now_ms);
 /* Whether the peer's outbox waits for the next batch. */
-bool vxc_replica_peer_awaits_batch(const struct vxc_replica *replica,
-                                   struct vxc_replica_peer *peer);
+bool vxc_replica_is_batching_for_peer(const struct vxc_replica *replica,
+                                      struct vxc_replica_peer *peer);
 /* Returns ms until a deferred batch is due. */
 uint64_t vxc_replica_batch_wait_ms(const struct vxc_replica *replica, uint64_t now_ms);
 /* The last entry that may leave memory: applied, and not about to be sent in a batch. */
-uint64_t vxc_replica_releasable_index(struct vxc_replica *replica);
+uint64_t vxc_replica_last_evictable_log_index(struct vxc_replica *replica);
 /* Removes the entries from an append that are already in flight, or that a remote standby might
  * discard. */
-void vxc_replica_shorten_append(const struct vxc_replica *replica,
-                                const struct vxc_replica_peer *peer,
-                                struct vxc_engine_message *append);
+void vxc_replica_omit_redundant_entries(const struct vxc_replica *replica,
+                                        const struct vxc_replica_peer *peer,
+                                        struct vxc_engine_message *append);
 
 /* ---- retention.c ---- */
 
 void vxc_replica_init_retention(struct vxc_replica *replica);
 /* The oldest entry that is worth keeping for a member; 0 = a remote standby may need any. */
-uint64_t vxc_replica_retain_index(const struct vxc_replica *replica);
+uint64_t vxc_replica_oldest_index_members_need(const struct vxc_replica *replica);
 /* Bytes of trailing log to retain, with the log's base at this index. */
-uint64_t vxc_replica_retention_bytes(const struct vxc_replica *replica, uint64_t base_index);
+uint64_t vxc_replica_log_bytes_to_retain(const struct vxc_replica *replica, uint64_t base_index);
 /* Saves the oldest index that members need, for use after a change of primary. Logs remote standbys
  * whose entries are gone. */
-void vxc_replica_check_retention(struct vxc_replica *replica);
+void vxc_replica_update_retention_index(struct vxc_replica *replica);
 
 /* ---- peers.c ---- */
 
 /* The part of the engine's commit index that followers may learn (G14). */
-uint64_t vxc_replica_announced_commit(const struct vxc_replica *replica, uint64_t commit_index);
+uint64_t vxc_replica_commit_index_to_send(const struct vxc_replica *replica, uint64_t commit_index);
 /* The engine's send hook. */
 void vxc_replica_send(void *data, const struct vxc_engine_message *message);
 void vxc_replica_push_message(struct vxc_replica *replica, uint64_t peer,
                               struct vxc_peer_message message);
 /* Reads the entries of an append into outgoing_entries, up to bytes_max. Returns their number.
  * Without may_block, it stops before an entry that it would have to read from disk. */
-uint32_t vxc_replica_collect_entries(struct vxc_replica *replica,
-                                     const struct vxc_engine_message *append, size_t bytes_max,
-                                     bool may_block);
+uint32_t vxc_replica_read_entries_to_send(struct vxc_replica *replica,
+                                          const struct vxc_engine_message *append, size_t bytes_max,
+                                          bool may_block);
 /* Notifies a peer that entries could not be stored because of `error`. */
 void vxc_replica_send_shortage(struct vxc_replica *replica, uint64_t peer, int error);
 /* Queues a message for all other members of the newest configuration. */

@@ -35,7 +35,7 @@ static void check_write_behind(const struct vxc_replica *replica)
               write_behind->oldest_ms != 0 || vxc_table_has_frozen_batch(replica->options.table));
 }
 
-static void check_apply(const struct vxc_replica *replica)
+static void check_apply_invariants(const struct vxc_replica *replica)
 {
     const struct vxc_fsm *fsm = replica->options.fsm;
     const bool is_paused = vxc_fsm_is_paused(fsm);
@@ -61,14 +61,14 @@ static void check_engine(const struct vxc_replica *replica)
     vxc_check(role != VXC_ENGINE_LEADER || replica->vote.voted_for == replica->options.node_id);
 
     /* A node must not campaign in a new epoch before it has that epoch's configuration. */
-    vxc_check(role == VXC_ENGINE_FOLLOWER || !vxc_replica_is_between_epochs(replica));
+    vxc_check(role == VXC_ENGINE_FOLLOWER || !vxc_replica_awaits_epoch_config(replica));
 
     /* A deposed primary must stop serving reads. */
     vxc_check(!replica->role_reported || replica->role == role);
     vxc_check(!replica->role_reported || replica->term == replica->vote.term);
 
     vxc_check(vxc_replica_applied_or_paused_index(replica) <= commit_index);
-    if (vxc_engine_installing(engine)) {
+    if (vxc_engine_is_installing_snapshot(engine)) {
         vxc_check(role == VXC_ENGINE_FOLLOWER);
         return;
     }
@@ -93,8 +93,8 @@ static void check_configuration(const struct vxc_replica *replica)
                   vxc_log_last_index(log));
     }
     if (index > replica->applied_index) {
-        vxc_check(index == vxc_engine_pending_configuration(replica->engine) ||
-                  index == vxc_engine_committed_configuration(replica->engine));
+        vxc_check(index == vxc_engine_pending_config_index(replica->engine) ||
+                  index == vxc_engine_committed_config_index(replica->engine));
         return;
     }
     vxc_check(newest.count == replica->committed.count);
@@ -112,15 +112,15 @@ static void check_follower(const struct vxc_replica *replica)
     vxc_check(!replica->ready);
     vxc_check(replica->proposals.open_count == 0);
     vxc_check(vxc_proposals_in_flight(&replica->proposals) == 0);
-    vxc_check(!vxc_read_index_is_busy(&replica->reads));
+    vxc_check(!vxc_read_index_has_waiting_reads(&replica->reads));
     vxc_check(replica->change.proposal == NULL);
-    vxc_check(replica->change.roll_call == 0);
+    vxc_check(replica->change.liveness_round == 0);
     vxc_check(replica->change.index == 0);
 }
 
 static void check_primary(const struct vxc_replica *replica)
 {
-    const struct vxc_replica_change *change = &replica->change;
+    const struct vxc_replica_member_change *change = &replica->change;
 
     vxc_check(replica->time.primary_term == replica->term);
     if (replica->ready) {
@@ -132,12 +132,12 @@ static void check_primary(const struct vxc_replica *replica)
         vxc_check(vxc_fsm_stamp_ms(replica->options.fsm) <= replica->time.stamped_ms);
     } else {
         vxc_check(replica->proposals.open_count == 0);
-        vxc_check(!vxc_read_index_is_busy(&replica->reads));
+        vxc_check(!vxc_read_index_has_waiting_reads(&replica->reads));
         vxc_check(change->proposal == NULL);
     }
-    vxc_check(change->roll_call < replica->reads.next_round);
+    vxc_check(change->liveness_round < replica->reads.next_round);
     if (change->index != 0) {
-        vxc_check(change->roll_call == 0);
+        vxc_check(change->liveness_round == 0);
         vxc_check(change->term == replica->term);
         vxc_check(change->index > replica->applied_index);
     }
@@ -168,7 +168,7 @@ static void check_proposals(const struct vxc_replica *replica)
 }
 
 /* A response confirms all earlier rounds, and none that begins later. */
-static void check_reads(const struct vxc_read_index *reads)
+static void check_read_round_invariants(const struct vxc_read_index *reads)
 {
     vxc_check(reads->count <= VXC_READ_ROUNDS_MAX);
     for (uint32_t i = 0; i < reads->count; i++) {
@@ -185,7 +185,7 @@ static void check_reads(const struct vxc_read_index *reads)
 
 static void check_peer(const struct vxc_replica *replica, const struct vxc_replica_peer *peer)
 {
-    const struct vxc_flow *flow = &peer->flow;
+    const struct vxc_flow_control *flow = &peer->flow;
     uint64_t bytes = 0;
 
     vxc_check(peer->id != replica->options.node_id);
@@ -202,7 +202,7 @@ static void check_peer(const struct vxc_replica *replica, const struct vxc_repli
 }
 
 /* All results carry times from the same primary's clock. */
-static void check_lag(const struct vxc_replica *replica)
+static void check_lag_invariants(const struct vxc_replica *replica)
 {
     vxc_check(replica->lag.term <= replica->vote.term);
     vxc_check(replica->lag.count <= VXC_LAG_RESULTS_MAX);
@@ -221,12 +221,12 @@ static void check_expensive_invariants(const struct vxc_replica *replica)
      * before the trailing log, which does not know that entry's term. */
     vxc_check(term == committed->term ||
               (term == 0 && committed->index + 1 == vxc_log_first_index(log)));
-    if (!replica->restart_engine && !vxc_engine_installing(replica->engine)) {
+    if (!replica->restart_engine && !vxc_engine_is_installing_snapshot(replica->engine)) {
         check_configuration(replica);
     }
     check_proposals(replica);
-    check_reads(&replica->reads);
-    check_lag(replica);
+    check_read_round_invariants(&replica->reads);
+    check_lag_invariants(replica);
     for (uint32_t i = 0; i < replica->peers_count; i++) {
         check_peer(replica, replica->peers[i]);
     }
@@ -242,7 +242,7 @@ void vxc_replica_invariant(const struct vxc_replica *replica)
     vxc_sessions_invariant(replica->options.fsm, step);
 
     check_write_behind(replica);
-    check_apply(replica);
+    check_apply_invariants(replica);
     /* otherwise a restart would fail */
     vxc_check(vxc_replica_last_term(replica) <= replica->vote.term);
     if (!replica->restart_engine) {
@@ -253,7 +253,7 @@ void vxc_replica_invariant(const struct vxc_replica *replica)
     } else {
         check_follower(replica);
     }
-    if (vxc_scan_is_due(step, vxc_log_last_index(log) - replica->applied_index)) {
+    if (vxc_invariant_scan_is_due(step, vxc_log_last_index(log) - replica->applied_index)) {
         check_expensive_invariants(replica);
     }
 }

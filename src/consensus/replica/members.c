@@ -15,7 +15,7 @@
 
 /* ---- reachability ---- */
 
-bool vxc_replica_is_up(const struct vxc_replica *replica, uint64_t id)
+bool vxc_replica_member_is_up(const struct vxc_replica *replica, uint64_t id)
 {
     const struct vxc_replica_peer *peer = vxc_replica_peer(replica, id);
 
@@ -24,10 +24,10 @@ bool vxc_replica_is_up(const struct vxc_replica *replica, uint64_t id)
                replica->options.election_timeout_ms;
 }
 
-bool vxc_replica_passes_roll_call(const struct vxc_replica *replica, uint64_t id)
+bool vxc_replica_member_is_confirmed_up(const struct vxc_replica *replica, uint64_t id)
 {
-    return vxc_replica_is_up(replica, id) &&
-           vxc_replica_peer(replica, id)->answered_round >= replica->change.roll_call;
+    return vxc_replica_member_is_up(replica, id) &&
+           vxc_replica_peer(replica, id)->answered_round >= replica->change.liveness_round;
 }
 
 bool vxc_replica_member_is_redundant(const struct vxc_replica *replica, uint64_t id)
@@ -41,7 +41,7 @@ bool vxc_replica_member_is_redundant(const struct vxc_replica *replica, uint64_t
             continue;
         }
         if (m->id == id ||
-            (m->id != replica->options.node_id && !vxc_replica_is_up(replica, m->id))) {
+            (m->id != replica->options.node_id && !vxc_replica_member_is_up(replica, m->id))) {
             return false;
         }
         voters++;
@@ -55,7 +55,7 @@ static bool is_healthy(void *data, uint64_t id)
     const struct vxc_replica *replica = data;
     const struct vxc_replica_peer *peer = vxc_replica_peer(replica, id);
 
-    return vxc_replica_passes_roll_call(replica, id) &&
+    return vxc_replica_member_is_confirmed_up(replica, id) &&
            vxc_replica_now_ms(replica) - peer->stored_ms < replica->disk.timeout_ms;
 }
 
@@ -80,11 +80,11 @@ uint64_t vxc_replica_configuration_index(const struct vxc_replica *replica)
 
 bool vxc_replica_is_changing_members(const struct vxc_replica *replica)
 {
-    return replica->change.roll_call != 0 || replica->change.index != 0 ||
-           vxc_engine_pending_configuration(replica->engine) != 0;
+    return replica->change.liveness_round != 0 || replica->change.index != 0 ||
+           vxc_engine_pending_config_index(replica->engine) != 0;
 }
 
-int vxc_replica_check_change_allowed(const struct vxc_replica *replica, struct vxc_error *err)
+int vxc_replica_check_can_change_members(const struct vxc_replica *replica, struct vxc_error *err)
 {
     if (replica->stopping || replica->role != VXC_ENGINE_LEADER) {
         return vxc_error_set(err, VXC_ENOTPRIMARY, "only the primary can change the membership");
@@ -100,10 +100,10 @@ int vxc_replica_check_change_allowed(const struct vxc_replica *replica, struct v
     return 0;
 }
 
-static int plan_change(struct vxc_replica *replica, struct vxc_configuration *next,
-                       struct vxc_error *err)
+static int plan_member_change(struct vxc_replica *replica, struct vxc_configuration *next,
+                              struct vxc_error *err)
 {
-    const struct vxc_replica_change *change = &replica->change;
+    const struct vxc_replica_member_change *change = &replica->change;
     const bool is_switchover = change->target[0] != '\0';
     struct vxc_configuration newest;
     const struct vxc_membership_view view = {
@@ -131,13 +131,13 @@ static int plan_change(struct vxc_replica *replica, struct vxc_configuration *ne
 static int submit_change(struct vxc_replica *replica, const struct vxc_configuration *next,
                          struct vxc_error *err)
 {
-    struct vxc_replica_change *change = &replica->change;
+    struct vxc_replica_member_change *change = &replica->change;
     struct vxc_engine_next_entry position;
     struct vxc_buffer payload = {0};
     int rv = vxc_configuration_encode(next, &payload);
 
     rv = rv != 0 ? rv : vxc_engine_next_entry(replica->engine, &position);
-    if (rv == 0 && change->roll_call != 0) {
+    if (rv == 0 && change->liveness_round != 0) {
         vxc_replica_record_topology_change(replica, change->kind, change->id, change->target);
         vxc_replica_submit_proposed(replica);
         rv = vxc_engine_next_entry(replica->engine, &position);
@@ -150,7 +150,7 @@ static int submit_change(struct vxc_replica *replica, const struct vxc_configura
     if (rv != 0) {
         return vxc_error_set(err, rv, "%s", vxc_strerror(rv));
     }
-    change->roll_call = 0;
+    change->liveness_round = 0;
     change->index = position.index;
     change->term = position.term;
     return 0;
@@ -158,20 +158,21 @@ static int submit_change(struct vxc_replica *replica, const struct vxc_configura
 
 static void probe_members(struct vxc_replica *replica)
 {
-    struct vxc_replica_change *change = &replica->change;
+    struct vxc_replica_member_change *change = &replica->change;
 
     change->probed_ms = vxc_replica_now_ms(replica);
-    vxc_replica_broadcast(replica, &(struct vxc_peer_message){.type = VXC_PEER_PROBE,
-                                                              .probe = {.round = change->roll_call,
-                                                                        .term = replica->term}});
+    vxc_replica_broadcast(replica,
+                          &(struct vxc_peer_message){
+                              .type = VXC_PEER_PROBE,
+                              .probe = {.round = change->liveness_round, .term = replica->term}});
 }
 
 /* Adding or removing a standby needs no liveness check, because the quorum is unchanged. */
 static int begin_change(struct vxc_replica *replica, struct vxc_error *err)
 {
-    struct vxc_replica_change *change = &replica->change;
+    struct vxc_replica_member_change *change = &replica->change;
     struct vxc_configuration next;
-    const int rv = plan_change(replica, &next, err);
+    const int rv = plan_member_change(replica, &next, err);
 
     if (rv != 0) {
         return rv;
@@ -179,7 +180,7 @@ static int begin_change(struct vxc_replica *replica, struct vxc_error *err)
     if (vxc_configuration_voters(&next) == vxc_configuration_voters(&replica->committed)) {
         return submit_change(replica, &next, err);
     }
-    change->roll_call = vxc_read_index_reserve(&replica->reads);
+    change->liveness_round = vxc_read_index_reserve_round(&replica->reads);
     change->deadline_ms = vxc_replica_now_ms(replica) + replica->options.election_timeout_ms;
     if (VXC_PLANTED(change_without_roll_call)) {
         return submit_change(replica, &next, err);
@@ -193,16 +194,17 @@ int vxc_replica_change_members(struct vxc_replica *replica, enum vxc_membership_
                                struct vxc_error *err)
 {
     struct vxc_error refusal = {0};
-    int rv = vxc_replica_check_change_allowed(replica, err);
+    int rv = vxc_replica_check_can_change_members(replica, err);
 
     if (rv != 0) {
         return rv;
     }
-    replica->change = (struct vxc_replica_change){.kind = kind, .id = id, .proposal = proposal};
-    vxc_site_copy(replica->change.target, vxc_slice_of_string(target));
+    replica->change =
+        (struct vxc_replica_member_change){.kind = kind, .id = id, .proposal = proposal};
+    vxc_site_name_copy(replica->change.target, vxc_slice_of_string(target));
     rv = begin_change(replica, &refusal);
     if (rv != 0) {
-        replica->change = (struct vxc_replica_change){0};
+        replica->change = (struct vxc_replica_member_change){0};
         return vxc_error_set(err, rv, "%s", refusal.text);
     }
     return 0;
@@ -212,7 +214,7 @@ static void finish_change(struct vxc_replica *replica, const struct vxc_result *
 {
     struct vxc_proposal *proposal = replica->change.proposal;
 
-    replica->change = (struct vxc_replica_change){0};
+    replica->change = (struct vxc_replica_member_change){0};
     if (proposal != NULL) {
         replica->options.on_result(replica->options.data, proposal, result);
     }
@@ -220,7 +222,7 @@ static void finish_change(struct vxc_replica *replica, const struct vxc_result *
 
 /* A member that still sends messages but has not answered the probe gets VXC_PROMOTION_LAG_MS_MAX
  * more: on a lossy link, the probe waits behind retransmitted entries. */
-static uint64_t roll_call_deadline_ms(const struct vxc_replica *replica)
+static uint64_t liveness_check_deadline_ms(const struct vxc_replica *replica)
 {
     struct vxc_configuration newest;
 
@@ -228,26 +230,27 @@ static uint64_t roll_call_deadline_ms(const struct vxc_replica *replica)
     for (uint32_t i = 0; i < newest.count && !VXC_PLANTED(roll_call_ignores_delay); i++) {
         const uint64_t id = newest.members[i].id;
 
-        if (vxc_replica_is_up(replica, id) && !vxc_replica_passes_roll_call(replica, id)) {
+        if (vxc_replica_member_is_up(replica, id) &&
+            !vxc_replica_member_is_confirmed_up(replica, id)) {
             return replica->change.deadline_ms + VXC_PROMOTION_LAG_MS_MAX;
         }
     }
     return replica->change.deadline_ms;
 }
 
-uint64_t vxc_replica_continue_roll_call(struct vxc_replica *replica, uint64_t now_ms)
+uint64_t vxc_replica_continue_liveness_check(struct vxc_replica *replica, uint64_t now_ms)
 {
-    const struct vxc_replica_change *change = &replica->change;
+    const struct vxc_replica_member_change *change = &replica->change;
     struct vxc_configuration next;
     struct vxc_error err = {0};
     int rv;
 
-    if (change->roll_call == 0 || replica->restart_engine) {
+    if (change->liveness_round == 0 || replica->restart_engine) {
         return UINT64_MAX;
     }
-    const uint64_t deadline_ms = roll_call_deadline_ms(replica);
+    const uint64_t deadline_ms = liveness_check_deadline_ms(replica);
 
-    rv = plan_change(replica, &next, &err);
+    rv = plan_member_change(replica, &next, &err);
     if (rv != 0 && now_ms < deadline_ms) {
         if (now_ms >= change->probed_ms + replica->options.heartbeat_ms) {
             probe_members(replica);
@@ -270,7 +273,7 @@ void vxc_replica_on_configuration_applied(struct vxc_replica *replica,
     }
 }
 
-void vxc_replica_abort_change(struct vxc_replica *replica)
+void vxc_replica_abort_member_change(struct vxc_replica *replica)
 {
     const int code = replica->change.index != 0 ? VXC_EUNKNOWN : VXC_ENOTPRIMARY;
 
@@ -293,7 +296,7 @@ int vxc_replica_demote(struct vxc_replica *replica, uint64_t id, struct vxc_prop
                        struct vxc_error *err)
 {
     const int at = vxc_configuration_find(&replica->committed, id);
-    int rv = vxc_replica_check_change_allowed(replica, err);
+    int rv = vxc_replica_check_can_change_members(replica, err);
 
     if (rv != 0 || at < 0 || replica->committed.members[at].role == VXC_MEMBER_VOTER) {
         return vxc_replica_change_members(replica, VXC_MEMBER_DEMOTE, id, "", proposal, err);

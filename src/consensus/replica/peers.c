@@ -56,7 +56,7 @@ static struct vxc_replica_peer *get_or_create_peer(struct vxc_replica *replica, 
         return NULL;
     }
     peer = vxc_calloc(1, sizeof *peer);
-    vxc_need_memory(peer != NULL, "a cluster member");
+    vxc_exit_unless_allocated(peer != NULL, "a cluster member");
     peer->id = id;
     vxc_flow_init(&peer->flow, replica->options.inflight_bytes != 0
                                    ? replica->options.inflight_bytes
@@ -163,7 +163,7 @@ static uint64_t limit_to_durable(const struct vxc_replica *replica, uint64_t ind
     return vxc_min_u64(index, durable);
 }
 
-uint64_t vxc_replica_announced_commit(const struct vxc_replica *replica, uint64_t commit_index)
+uint64_t vxc_replica_commit_index_to_send(const struct vxc_replica *replica, uint64_t commit_index)
 {
     const uint64_t limited = limit_to_durable(replica, commit_index);
 
@@ -188,15 +188,16 @@ void vxc_replica_send(void *data, const struct vxc_engine_message *message)
     if (sent.type == VXC_ENGINE_APPEND_RESULT && sent.append_result.rejected == 0) {
         sent.append_result.last_index = limit_to_durable(replica, sent.append_result.last_index);
     } else if (sent.type == VXC_ENGINE_APPEND) {
-        sent.append.commit_index = vxc_replica_announced_commit(replica, sent.append.commit_index);
+        sent.append.commit_index =
+            vxc_replica_commit_index_to_send(replica, sent.append.commit_index);
     }
     vxc_replica_push_message(replica, sent.peer,
                              (struct vxc_peer_message){.type = VXC_PEER_ENGINE, .engine = sent});
 }
 
 /* The term may have changed since the append was queued, or the log been trimmed or truncated. */
-static bool is_append_current(const struct vxc_replica *replica,
-                              const struct vxc_engine_message *append)
+static bool is_queued_append_valid(const struct vxc_replica *replica,
+                                   const struct vxc_engine_message *append)
 {
     const struct vxc_log *log = replica->options.log;
     const uint64_t prev = append->append.prev_index;
@@ -210,7 +211,7 @@ static bool is_append_current(const struct vxc_replica *replica,
 /* A configuration that makes this node the only voter is sent only once it is durable here. If a
  * crash left it only on the demoted peer, that peer would neither campaign nor vote for this node's
  * shorter log. */
-static bool can_send(const struct vxc_replica *replica, uint64_t index, bool may_block)
+static bool can_send_entry(const struct vxc_replica *replica, uint64_t index, bool may_block)
 {
     const struct vxc_log *log = replica->options.log;
 
@@ -218,14 +219,14 @@ static bool can_send(const struct vxc_replica *replica, uint64_t index, bool may
         vxc_replica_is_sole_voter(replica) && !VXC_PLANTED(sites_sole_voter_not_flushed)) {
         return false;
     }
-    return may_block || vxc_log_background_read(replica->options.log, index);
+    return may_block || vxc_log_is_readable_or_prefetch(replica->options.log, index);
 }
 
 /* Unapplied entries appended in this run normally stay in memory. An entry read from disk is valid
  * only until the next read, so it is copied. */
-uint32_t vxc_replica_collect_entries(struct vxc_replica *replica,
-                                     const struct vxc_engine_message *append, size_t bytes_max,
-                                     bool may_block)
+uint32_t vxc_replica_read_entries_to_send(struct vxc_replica *replica,
+                                          const struct vxc_engine_message *append, size_t bytes_max,
+                                          bool may_block)
 {
     const uint32_t count_max = (uint32_t)vxc_min_u64(append->append.count, VXC_PEER_ENTRIES_MAX);
     const uint8_t *copy;
@@ -239,7 +240,7 @@ uint32_t vxc_replica_collect_entries(struct vxc_replica *replica,
         struct vxc_error err = {0};
         int rv;
 
-        if (count > 0 && !can_send(replica, index, may_block)) {
+        if (count > 0 && !can_send_entry(replica, index, may_block)) {
             break;
         }
         rv = vxc_log_get(replica->options.log, index, &entry, &err);
@@ -252,7 +253,7 @@ uint32_t vxc_replica_collect_entries(struct vxc_replica *replica,
         }
         if (index <= replica->applied_index ||
             (!VXC_PLANTED(sent_without_copy) && index <= replica->disk_only_index)) {
-            vxc_need_memory(
+            vxc_exit_unless_allocated(
                 vxc_buffer_append(&replica->outgoing, entry.payload.data, entry.payload.size) == 0,
                 "entries to send to a peer");
             entry.payload.data = NULL; /* set below, because the buffer may move as it grows */
@@ -280,7 +281,7 @@ static void fill_append(struct vxc_replica *replica, struct vxc_replica_peer *pe
                         size_t bytes_max, struct vxc_peer_message *message)
 {
     struct vxc_engine_message *first = &vxc_outbox_first(&peer->outbox)->engine;
-    const uint32_t count = vxc_replica_collect_entries(replica, first, bytes_max, false);
+    const uint32_t count = vxc_replica_read_entries_to_send(replica, first, bytes_max, false);
     uint64_t bytes = 0;
 
     for (uint32_t i = 0; i < count; i++) {
@@ -290,7 +291,7 @@ static void fill_append(struct vxc_replica *replica, struct vxc_replica_peer *pe
     message->engine.append.count = count;
     message->engine.append.entries = replica->outgoing_entries;
     vxc_flow_on_sent(&peer->flow, first->append.prev_index + count, bytes);
-    if (vxc_flow_is_stalled(&peer->flow, first->term, first->append.prev_index)) {
+    if (vxc_flow_awaits_lost_entry(&peer->flow, first->term, first->append.prev_index)) {
         /* Retry after half a heartbeat, so that the throttle does not drop the engine's next
          * heartbeat. */
         peer->flow.stall.retry_ms = vxc_replica_now_ms(replica) + replica->options.heartbeat_ms / 2;
@@ -329,14 +330,14 @@ static bool dequeue_first(struct vxc_replica *replica, struct vxc_replica_peer *
 {
     const struct vxc_peer_message *first = vxc_outbox_first(&peer->outbox);
 
-    if (!vxc_outbox_is_range(first)) {
+    if (!vxc_outbox_is_unfilled_append(first)) {
         *message = *first;
         vxc_outbox_pop(&peer->outbox);
         if (message->type == VXC_PEER_LOG) {
-            vxc_replica_fill_log_message(replica, message);
+            vxc_replica_fill_log_copy_message(replica, message);
         }
-    } else if (vxc_flow_is_open(&peer->flow, first->engine.term) &&
-               can_send(replica, first->engine.append.prev_index + 1, false)) {
+    } else if (vxc_flow_can_send(&peer->flow, first->engine.term) &&
+               can_send_entry(replica, first->engine.append.prev_index + 1, false)) {
         fill_append(replica, peer, bytes_max, message);
     } else if (!fill_heartbeat(replica, peer, message)) {
         return false;
@@ -352,12 +353,13 @@ static bool dequeue_first(struct vxc_replica *replica, struct vxc_replica_peer *
 
 /* Reduces an append for a stalled peer to its first missing entry, or to a heartbeat whose response
  * leads the engine back to that entry. Returns false if it is too early for either. */
-static bool limit_retry(const struct vxc_replica *replica, struct vxc_replica_peer *peer,
-                        struct vxc_engine_message *append)
+static bool throttle_resend_to_stalled_peer(const struct vxc_replica *replica,
+                                            struct vxc_replica_peer *peer,
+                                            struct vxc_engine_message *append)
 {
     const uint64_t match = vxc_engine_match_index(replica->engine, peer->id);
 
-    if (!vxc_flow_is_stalled(&peer->flow, append->term, match)) {
+    if (!vxc_flow_awaits_lost_entry(&peer->flow, append->term, match)) {
         return true;
     }
     append->append.count = append->append.prev_index == match ? 1 : 0;
@@ -370,16 +372,17 @@ bool vxc_replica_next_message(struct vxc_replica *replica, uint64_t id, size_t b
     struct vxc_replica_peer *peer = vxc_replica_peer(replica, id);
     struct vxc_peer_message *first;
 
-    if (peer == NULL || peer->outbox.count == 0 || vxc_replica_peer_awaits_batch(replica, peer)) {
+    if (peer == NULL || peer->outbox.count == 0 ||
+        vxc_replica_is_batching_for_peer(replica, peer)) {
         return false;
     }
     while ((first = vxc_outbox_first(&peer->outbox)) != NULL) {
-        if (!vxc_outbox_is_range(first)) {
+        if (!vxc_outbox_is_unfilled_append(first)) {
             return dequeue_first(replica, peer, bytes_max, message);
         }
-        if (is_append_current(replica, &first->engine) &&
-            limit_retry(replica, peer, &first->engine)) {
-            vxc_replica_shorten_append(replica, peer, &first->engine);
+        if (is_queued_append_valid(replica, &first->engine) &&
+            throttle_resend_to_stalled_peer(replica, peer, &first->engine)) {
+            vxc_replica_omit_redundant_entries(replica, peer, &first->engine);
             return dequeue_first(replica, peer, bytes_max, message);
         }
         vxc_outbox_pop(&peer->outbox); /* obsolete, or too early for a retry */
@@ -387,13 +390,13 @@ bool vxc_replica_next_message(struct vxc_replica *replica, uint64_t id, size_t b
     return false;
 }
 
-static void reset_stream(struct vxc_replica_peer *peer)
+static void reset_peer_send_state(struct vxc_replica_peer *peer)
 {
     vxc_outbox_clear(&peer->outbox);
     vxc_flow_clear(&peer->flow);
     peer->probes_unanswered = 0;
     /* the peer may have restarted with another release */
-    peer->report = (struct vxc_peer_report){0};
+    peer->report = (struct vxc_peer_health_report){0};
 }
 
 void vxc_replica_on_disconnect(struct vxc_replica *replica, uint64_t id)
@@ -401,7 +404,7 @@ void vxc_replica_on_disconnect(struct vxc_replica *replica, uint64_t id)
     struct vxc_replica_peer *peer = vxc_replica_peer(replica, id);
 
     if (peer != NULL) {
-        reset_stream(peer);
+        reset_peer_send_state(peer);
     }
 }
 
@@ -443,7 +446,8 @@ static void handle_probe_result(struct vxc_replica *replica, const struct vxc_pe
 
 /* Tracks what a member has stored, because one with a hung disk still responds. A rejection means
  * that earlier entries were lost and will be resent. */
-static void note_stored(const struct vxc_replica *replica, const struct vxc_engine_message *message)
+static void track_peer_stored_index(const struct vxc_replica *replica,
+                                    const struct vxc_engine_message *message)
 {
     struct vxc_replica_peer *peer = vxc_replica_peer(replica, message->peer);
     const uint64_t index = message->append_result.last_index;
@@ -454,7 +458,7 @@ static void note_stored(const struct vxc_replica *replica, const struct vxc_engi
     if (message->append_result.rejected != 0) {
         vxc_flow_clear(&peer->flow);
         if (index == vxc_engine_match_index(replica->engine, peer->id)) {
-            vxc_flow_stall(&peer->flow, replica->term, index);
+            vxc_flow_on_entries_lost(&peer->flow, replica->term, index);
         }
         return;
     }
@@ -486,7 +490,7 @@ static int handle_engine_message(struct vxc_replica *replica,
     if (engine.type == VXC_ENGINE_APPEND && engine.append.count > 0 &&
         vxc_replica_log_is_blocked(replica)) {
         engine.append.count = 0; /* no space: treat it as a heartbeat; the entries are resent */
-        vxc_replica_report_log_error(replica, message->peer);
+        vxc_replica_send_log_error_to_primary(replica, message->peer);
     }
     if (engine.type == VXC_ENGINE_APPEND &&
         vxc_log_memory_bytes(replica->options.log) > 2 * replica->options.budget->inflight) {
@@ -495,7 +499,7 @@ static int handle_engine_message(struct vxc_replica *replica,
         engine.append.count = 0;
     }
     if (engine.type == VXC_ENGINE_APPEND && engine.append.count > 0) {
-        vxc_replica_limit_append(replica, &engine);
+        vxc_replica_trim_append_to_disk_space(replica, &engine);
     }
     if (engine.type == VXC_ENGINE_TIMEOUT_NOW && engine.timeout_now.last_index == 0) {
         engine.timeout_now.last_index = vxc_log_last_index(replica->options.log);
@@ -511,7 +515,7 @@ static int handle_engine_message(struct vxc_replica *replica,
     }
     replica->receiving_from = 0;
     if (engine.type == VXC_ENGINE_APPEND_RESULT) {
-        note_stored(replica, &engine);
+        track_peer_stored_index(replica, &engine);
     }
     vxc_replica_update_role(replica);
     if (rv == 0 && engine.type == VXC_ENGINE_APPEND) {
@@ -529,21 +533,22 @@ static int handle_engine_message(struct vxc_replica *replica,
 static int handle_site_message(struct vxc_replica *replica, struct vxc_replica_peer *peer,
                                const struct vxc_peer_message *message)
 {
-    struct vxc_peer_message response = {.type = VXC_PEER_SURVEY_RESULT};
+    struct vxc_peer_message response = {.type = VXC_PEER_FAILOVER_POLL_RESULT};
 
     switch (message->type) {
     case VXC_PEER_LAG:
-        vxc_replica_on_lag(replica, peer, &message->lag);
+        vxc_replica_on_lag_request(replica, peer, &message->lag);
         return 0;
     case VXC_PEER_LAG_RESULT:
         vxc_replica_on_lag_result(replica, &message->lag_result);
         return 0;
-    case VXC_PEER_SURVEY:
-        response.survey_result = vxc_replica_on_survey(replica, message->peer, &message->survey);
+    case VXC_PEER_FAILOVER_POLL:
+        response.failover_poll_result =
+            vxc_replica_on_failover_poll(replica, message->peer, &message->failover_poll);
         vxc_replica_push_message(replica, message->peer, response);
         return 0;
-    case VXC_PEER_SURVEY_RESULT:
-        vxc_replica_on_survey_result(replica, message->peer, &message->survey_result);
+    case VXC_PEER_FAILOVER_POLL_RESULT:
+        vxc_replica_on_failover_poll_result(replica, message->peer, &message->failover_poll_result);
         return 0;
     case VXC_PEER_FAILOVER:
         vxc_replica_on_failover(replica, message->peer, &message->failover);
@@ -555,7 +560,7 @@ static int handle_site_message(struct vxc_replica *replica, struct vxc_replica_p
         vxc_replica_push_message(replica, message->peer, response);
         return 0;
     case VXC_PEER_LOG:
-        vxc_replica_on_log_entries(replica, message->peer, &message->engine);
+        vxc_replica_on_log_copy_entries(replica, message->peer, &message->engine);
         return 0;
     default:
         return VXC_EPROTO;
@@ -610,7 +615,7 @@ int vxc_replica_receive(struct vxc_replica *replica, const struct vxc_peer_messa
         return 0;
     case VXC_PEER_REPORT:
         if (peer != NULL) {
-            vxc_replica_on_report(replica, peer, &message->report);
+            vxc_replica_on_health_report(replica, peer, &message->report);
         }
         return 0;
     case VXC_PEER_DISK_FULL:
@@ -654,11 +659,13 @@ void vxc_replica_offer_snapshot(struct vxc_replica *replica, uint64_t id,
         snapshot->index < vxc_replica_base_index(replica)) {
         return;
     }
-    reset_stream(peer); /* queued messages are obsolete, and may refer to the buffer reused below */
+    reset_peer_send_state(
+        peer); /* queued messages are obsolete, and may refer to the buffer reused below */
     vxc_buffer_clear(&peer->offered_configuration);
-    vxc_need_memory(vxc_buffer_append(&peer->offered_configuration, snapshot->configuration.data,
-                                      snapshot->configuration.size) == 0,
-                    "a Raft configuration");
+    vxc_exit_unless_allocated(vxc_buffer_append(&peer->offered_configuration,
+                                                snapshot->configuration.data,
+                                                snapshot->configuration.size) == 0,
+                              "a Raft configuration");
     message.engine.type = VXC_ENGINE_SNAPSHOT;
     message.engine.peer = id;
     message.engine.term = replica->term;
@@ -667,7 +674,7 @@ void vxc_replica_offer_snapshot(struct vxc_replica *replica, uint64_t id,
     vxc_replica_push_message(replica, id, message);
 }
 
-void vxc_replica_hold_log(struct vxc_replica *replica, uint64_t index)
+void vxc_replica_keep_log_after(struct vxc_replica *replica, uint64_t index)
 {
     replica->held_index = index;
 }

@@ -27,7 +27,7 @@ int vxc_replica_submit_entry(struct vxc_replica *replica, const struct vxc_engin
     int rv = vxc_log_append(replica->options.log, next->index, next->term, type, payload);
 
     if (vxc_is_resource_error(rv)) {
-        vxc_replica_back_off(replica, rv);
+        vxc_replica_suspend_appends(replica, rv);
         return rv;
     }
     if (rv != 0) {
@@ -44,12 +44,12 @@ int vxc_replica_submit_entry(struct vxc_replica *replica, const struct vxc_engin
 /* Submits the open entry, even if it is empty. */
 static int submit_open_entry(struct vxc_replica *replica, const struct vxc_engine_next_entry *next)
 {
-    const uint8_t flags = vxc_replica_entry_flags(replica);
+    const uint8_t flags = vxc_replica_next_entry_expiry_flags(replica);
 
     vxc_entry_set_flags(&replica->proposals.open, flags);
     const uint64_t count = replica->proposals.open_count;
     const struct vxc_slice payload =
-        vxc_proposals_close(&replica->proposals, vxc_replica_take_stamp(replica));
+        vxc_proposals_close_entry(&replica->proposals, vxc_replica_take_stamp(replica));
     const int rv = vxc_replica_submit_entry(replica, next, VXC_LOG_COMMAND, payload);
 
     if (rv == 0) {
@@ -57,7 +57,8 @@ static int submit_open_entry(struct vxc_replica *replica, const struct vxc_engin
             replica->reclaim.expiring_index = next->index;
         }
         replica->commands_total += count;
-        vxc_replica_note_entry(replica, next->index, count > 0 ? payload.size / count : 0);
+        vxc_replica_track_largest_command(replica, next->index,
+                                          count > 0 ? payload.size / count : 0);
         vxc_proposals_on_submitted(&replica->proposals, next->index, next->term);
     }
     return rv;
@@ -65,8 +66,8 @@ static int submit_open_entry(struct vxc_replica *replica, const struct vxc_engin
 
 /* Admission is checked again: the log may have run out of space since the commands were
  * accepted. */
-static enum vxc_admission submit_proposals(struct vxc_replica *replica,
-                                           const struct vxc_engine_next_entry *next)
+static enum vxc_admission submit_open_entry_if_admitted(struct vxc_replica *replica,
+                                                        const struct vxc_engine_next_entry *next)
 {
     const enum vxc_write_class write_class =
         replica->open_grows ? VXC_WRITE_GROWTH : VXC_WRITE_REMOVAL;
@@ -92,7 +93,7 @@ static bool needs_new_entry(const struct vxc_replica *replica, const struct vxc_
 {
     return replica->proposals.open_count > 0 &&
            (vxc_proposals_would_overflow(&replica->proposals, command) ||
-            vxc_replica_entry_fills_commit(replica) ||
+            vxc_replica_open_entry_at_disk_limit(replica) ||
             vxc_fsm_is_long_command(replica->options.fsm, command));
 }
 
@@ -117,7 +118,7 @@ int vxc_replica_propose(struct vxc_replica *replica, const struct vxc_command *c
     decision = vxc_replica_admit(replica, command, &write_class);
     if (decision == VXC_ACCEPT && needs_new_entry(replica, command) &&
         vxc_proposals_can_submit(&replica->proposals)) {
-        decision = submit_proposals(replica, &next);
+        decision = submit_open_entry_if_admitted(replica, &next);
         replica->admission.totals[decision] += vxc_is_resource_error(vxc_admissions[decision].code);
     }
     if (decision != VXC_ACCEPT) {
@@ -132,21 +133,21 @@ int vxc_replica_propose(struct vxc_replica *replica, const struct vxc_command *c
 }
 
 /* While this is true, the open entry keeps collecting commands. */
-static bool log_slots_are_busy(const struct vxc_replica *replica)
+static bool has_max_log_writes_in_flight(const struct vxc_replica *replica)
 {
     return replica->flushes >= VXC_LOG_INFLIGHT_MAX &&
            replica->flush_indexes[replica->flushes % VXC_LOG_INFLIGHT_MAX] >
                vxc_log_durable_index(replica->options.log);
 }
 
-struct rejection {
+struct proposal_rejection {
     struct vxc_replica *replica;
     enum vxc_admission decision;
 };
 
 static void reject_proposal(void *data, struct vxc_proposal *proposal, int code)
 {
-    const struct rejection *rejection = data;
+    const struct proposal_rejection *rejection = data;
     struct vxc_replica *replica = rejection->replica;
     const struct vxc_result result = {.code = code,
                                       .text = vxc_admissions[rejection->decision].text};
@@ -163,18 +164,20 @@ void vxc_replica_submit_proposed(struct vxc_replica *replica)
     if (replica->proposals.open_count == 0 || !can_submit(replica, &next)) {
         return;
     }
-    if (log_slots_are_busy(replica) && replica->proposals.open.size < VXC_ENTRY_SIZE_TARGET) {
+    if (has_max_log_writes_in_flight(replica) &&
+        replica->proposals.open.size < VXC_ENTRY_SIZE_TARGET) {
         return;
     }
     replica->awaits_segment =
-        vxc_log_awaits_segment(replica->options.log, replica->proposals.open.size);
+        vxc_log_must_wait_for_segment(replica->options.log, replica->proposals.open.size);
     if (replica->awaits_segment) {
         return;
     }
-    decision = submit_proposals(replica, &next);
-    if (decision != VXC_ACCEPT && !vxc_admission_waits(decision)) {
-        vxc_proposals_fail_open(&replica->proposals, vxc_admissions[decision].code,
-                                &(struct rejection){replica, decision}, reject_proposal);
+    decision = submit_open_entry_if_admitted(replica, &next);
+    if (decision != VXC_ACCEPT && !vxc_admission_is_wait(decision)) {
+        vxc_proposals_fail_unsubmitted(&replica->proposals, vxc_admissions[decision].code,
+                                       &(struct proposal_rejection){replica, decision},
+                                       reject_proposal);
     }
 }
 
@@ -201,13 +204,13 @@ int vxc_replica_read(struct vxc_replica *replica, uint32_t spacing_ms, uint64_t 
         return VXC_EBUSY;
     }
     if ((!VXC_PLANTED(read_without_probe) && !vxc_engine_is_sole_voter(replica->engine)) ||
-        vxc_replica_has_overdue(replica)) {
+        vxc_replica_has_overdue_expiries(replica)) {
         *round = vxc_read_index_add_read(&replica->reads, spacing_ms);
     }
     return 0;
 }
 
-uint64_t vxc_replica_withheld_round(const struct vxc_replica *replica)
+uint64_t vxc_replica_read_round_awaiting_expiry(const struct vxc_replica *replica)
 {
     return replica->reads.withheld;
 }
@@ -241,22 +244,22 @@ uint64_t vxc_replica_serve_reads(struct vxc_replica *replica)
     struct vxc_configuration newest;
     uint64_t round;
 
-    if (!replica->ready || !vxc_read_index_is_busy(&replica->reads)) {
+    if (!replica->ready || !vxc_read_index_has_waiting_reads(&replica->reads)) {
         return UINT64_MAX;
     }
     const uint64_t now_ms = vxc_replica_now_ms(replica);
 
     vxc_engine_configuration(replica->engine, &newest);
-    round = vxc_read_index_begin(&replica->reads, now_ms, retry_ms);
+    round = vxc_read_index_begin_round(&replica->reads, now_ms, retry_ms);
     probe_voters(replica, &newest, round != 0 && round == last_round);
     if (VXC_PLANTED(rounds_wait_for_apply) &&
         replica->applied_index < vxc_engine_commit_index(replica->engine)) {
         return retry_ms;
     }
-    round = vxc_read_index_collect(&replica->reads, replica->options.node_id, &replica->committed,
-                                   &newest);
+    round = vxc_read_index_take_confirmed_round(&replica->reads, replica->options.node_id,
+                                                &replica->committed, &newest);
     round = round != 0 ? round : replica->reads.withheld;
-    if (vxc_replica_has_overdue(replica) && !VXC_PLANTED(time_read_precedes_expiry)) {
+    if (vxc_replica_has_overdue_expiries(replica) && !VXC_PLANTED(time_read_precedes_expiry)) {
         replica->reads.withheld = round;
     } else if (round != 0) {
         replica->reads.withheld = 0;
@@ -268,13 +271,13 @@ uint64_t vxc_replica_serve_reads(struct vxc_replica *replica)
 
 /* ---- losing the primary role ---- */
 
-void vxc_replica_fail_all(struct vxc_replica *replica, int open_code)
+void vxc_replica_fail_pending_requests(struct vxc_replica *replica, int open_code)
 {
     uint64_t round = vxc_read_index_abort(&replica->reads);
 
     replica->applying_ours = false; /* the rest of a paused entry produces no results */
     vxc_proposals_fail(&replica->proposals, open_code, replica, vxc_replica_fail_proposal);
-    vxc_replica_abort_change(replica);
+    vxc_replica_abort_member_change(replica);
     if (round != 0) {
         replica->options.on_reads(replica->options.data, round, VXC_ENOTPRIMARY);
     }
@@ -310,7 +313,7 @@ void vxc_replica_checkpoint_if_due(struct vxc_replica *replica, uint64_t now_ms)
 
 static void begin_term(struct vxc_replica *replica, uint64_t term)
 {
-    vxc_replica_begin_primary_time(replica, term);
+    vxc_replica_start_time_as_primary(replica, term);
     replica->noop_index = 0;
     replica->bootstrap_index = 0;
     replica->ready = false;
@@ -336,7 +339,7 @@ void vxc_replica_update_role(struct vxc_replica *replica)
     is_primary = role == VXC_ENGINE_LEADER;
     if (was_primary && (!is_primary || term != replica->term)) {
         replica->ready = false;
-        vxc_replica_fail_all(replica, VXC_ENOTPRIMARY);
+        vxc_replica_fail_pending_requests(replica, VXC_ENOTPRIMARY);
     }
     if (is_primary && (!was_primary || term != replica->term)) {
         begin_term(replica, term);
@@ -368,13 +371,13 @@ static void propose_bootstrap(struct vxc_replica *replica, const struct vxc_engi
         clock->random(clock->data, cluster_id, sizeof cluster_id);
     }
     command.a = (int64_t)clock->wall_us(clock->data);
-    vxc_need_memory(vxc_proposals_add(&replica->proposals, &command, NULL) == 0,
-                    "the bootstrap command");
+    vxc_exit_unless_allocated(vxc_proposals_add(&replica->proposals, &command, NULL) == 0,
+                              "the bootstrap command");
     rv = submit_open_entry(replica, next);
     if (rv == 0) {
         replica->bootstrap_index = next->index;
     } else {
-        vxc_proposals_fail_open(&replica->proposals, rv, replica, vxc_replica_fail_proposal);
+        vxc_proposals_fail_unsubmitted(&replica->proposals, rv, replica, vxc_replica_fail_proposal);
     }
 }
 
@@ -394,7 +397,7 @@ void vxc_replica_try_become_ready(struct vxc_replica *replica)
     if (!confirmed) {
         return;
     }
-    vxc_engine_on_own_term_applied(replica->engine);
+    vxc_engine_on_own_term_entry_applied(replica->engine);
     if (!vxc_fsm_bootstrapped(replica->options.fsm)) {
         if (replica->bootstrap_index == 0 && can_submit(replica, &next)) {
             propose_bootstrap(replica, &next);

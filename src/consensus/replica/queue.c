@@ -7,9 +7,9 @@
 #include "base/minmax.h"
 #include "base/planted.h"
 
-void vxc_replica_measure_queue(struct vxc_replica *replica, uint64_t now_ms)
+void vxc_replica_measure_write_throughput(struct vxc_replica *replica, uint64_t now_ms)
 {
-    struct vxc_replica_queue *q = &replica->queue;
+    struct vxc_replica_write_queue_rate *q = &replica->queue;
     const uint64_t delay_ms =
         vxc_min_u64(vxc_max_u64(replica->options.election_timeout_ms / 2, VXC_QUEUE_DELAY_MS_MIN),
                     VXC_QUEUE_DELAY_MS_MAX);
@@ -29,7 +29,7 @@ static bool accepts_writes(const struct vxc_replica *replica)
            !vxc_replica_log_is_blocked(replica);
 }
 
-static bool is_congested(const struct vxc_replica *replica)
+static bool are_state_commits_congested(const struct vxc_replica *replica)
 {
     const struct vxc_proposals *p = &replica->proposals;
 
@@ -59,15 +59,16 @@ uint64_t vxc_replica_queue_space(const struct vxc_replica *replica,
     if (!accepts_writes(replica)) {
         return UINT64_MAX;
     }
-    if (priority == VXC_PRIORITY_LOW && is_congested(replica)) {
+    if (priority == VXC_PRIORITY_LOW && are_state_commits_congested(replica)) {
         return 0;
     }
     return limit - vxc_min_u64(limit, vxc_replica_queue_bytes(replica));
 }
 
-void vxc_replica_note_queue_wait(struct vxc_replica *replica)
+void vxc_replica_record_write_queue_wait(struct vxc_replica *replica)
 {
-    vxc_replica_record_wait(replica, vxc_write_behind_is_congested(&replica->write_behind, 0, 0)
-                                         ? VXC_WAIT_COMMIT_BACKLOG
-                                         : VXC_WAIT_WRITE_QUEUE);
+    vxc_replica_record_write_wait(replica,
+                                  vxc_write_behind_is_congested(&replica->write_behind, 0, 0)
+                                      ? VXC_WAIT_COMMIT_BACKLOG
+                                      : VXC_WAIT_WRITE_QUEUE);
 }

@@ -30,23 +30,23 @@ enum {
         50000, /* how long a write may wait behind expired rows that are read from disk */
 };
 
-static uint64_t backlog_rows(const struct vxc_replica *replica)
+static uint64_t rows_awaiting_removal(const struct vxc_replica *replica)
 {
-    return vxc_min_u64(vxc_fsm_plannable_rows(replica->options.fsm), UINT64_MAX / 2);
+    return vxc_min_u64(vxc_fsm_rows_ready_to_reclaim(replica->options.fsm), UINT64_MAX / 2);
 }
 
-static uint64_t batch_rows(const struct vxc_replica *replica)
+static uint64_t rows_per_removal_batch(const struct vxc_replica *replica)
 {
     return vxc_min_u64(VXC_REAP_ROWS_PER_ENTRY, replica->options.apply_work / WORK_PER_ROW + 1);
 }
 
 /* The expired rows that can be read from disk within STALL_US_MAX. Their cost is unknown at first,
  * so a node that has been waiting for its disk starts with a few. */
-static uint64_t readable_rows(const struct vxc_replica *replica)
+static uint64_t rows_within_read_time_limit(const struct vxc_replica *replica)
 {
-    const struct vxc_replica_reclaim *e = &replica->reclaim;
+    const struct vxc_replica_row_removal_budget *e = &replica->reclaim;
 
-    if (vxc_fsm_stalled_us(replica->options.fsm) < STALL_US_MAX ||
+    if (vxc_fsm_disk_stall_us(replica->options.fsm) < STALL_US_MAX ||
         VXC_PLANTED(expiry_ignores_stalls)) {
         return UINT64_MAX;
     }
@@ -55,9 +55,9 @@ static uint64_t readable_rows(const struct vxc_replica *replica)
 }
 
 /* Limited by memory and disk space. A removal changes two rows. */
-static uint64_t window_rows(const struct vxc_replica *replica)
+static uint64_t removals_per_checkpoint(const struct vxc_replica *replica)
 {
-    uint64_t rows = replica->reclaim.window_batches * batch_rows(replica);
+    uint64_t rows = replica->reclaim.window_batches * rows_per_removal_batch(replica);
 
     while (rows > VXC_EXPIRY_ROWS_PER_ENTRY &&
            vxc_write_behind_deletes_fill_commit(&replica->write_behind, 2 * (2 * rows))) {
@@ -66,20 +66,20 @@ static uint64_t window_rows(const struct vxc_replica *replica)
     return rows;
 }
 
-static void begin_term(struct vxc_replica *replica)
+static void reset_budget_for_new_term(struct vxc_replica *replica)
 {
-    replica->reclaim = (struct vxc_replica_reclaim){
+    replica->reclaim = (struct vxc_replica_row_removal_budget){
         .term = replica->term,
         .window_batches = 1,
         .last_stats = vxc_fsm_reclaim_stats(replica->options.fsm),
         .credited_commands = replica->commands_total,
     };
-    replica->reclaim.budget_rows = window_rows(replica);
+    replica->reclaim.budget_rows = removals_per_checkpoint(replica);
 }
 
-static void update_budget(struct vxc_replica *replica, uint64_t now_ms)
+static void update_removal_budget(struct vxc_replica *replica, uint64_t now_ms)
 {
-    struct vxc_replica_reclaim *e = &replica->reclaim;
+    struct vxc_replica_row_removal_budget *e = &replica->reclaim;
     const struct vxc_reclaim_stats now = vxc_fsm_reclaim_stats(replica->options.fsm);
     const uint64_t share = (replica->commands_total - e->credited_commands) / COMMANDS_PER_ROW;
     const uint64_t earned =
@@ -95,8 +95,9 @@ static void update_budget(struct vxc_replica *replica, uint64_t now_ms)
         const uint64_t periods = vxc_min_u64((now_ms - e->period_ms) / CREDIT_MS, 63);
         const uint64_t recent = periods == 1 ? e->period_rows : 0;
 
-        e->budget_rows = vxc_min_u64(e->budget_rows, backlog_rows(replica) + window_rows(replica) +
-                                                         recent + earned);
+        e->budget_rows =
+            vxc_min_u64(e->budget_rows, rows_awaiting_removal(replica) +
+                                            removals_per_checkpoint(replica) + recent + earned);
         e->examined_rows >>= periods;
         e->stalled_us >>= periods;
         e->period_ms = now_ms;
@@ -109,14 +110,15 @@ static void update_budget(struct vxc_replica *replica, uint64_t now_ms)
     e->earned_rows = vxc_min_u64(e->earned_rows, e->budget_rows);
 }
 
-static bool followers_have_committed(const struct vxc_replica *replica)
+static bool followers_committed_checkpoint(const struct vxc_replica *replica)
 {
     for (uint32_t i = 0; i < replica->committed.count; i++) {
         const uint64_t id = replica->committed.members[i].id;
         const struct vxc_replica_peer *peer = vxc_replica_peer(replica, id);
 
         if (replica->committed.members[i].role == VXC_MEMBER_VOTER && peer != NULL &&
-            vxc_replica_is_up(replica, id) && peer->digest_index >= replica->reclaim.missed_index &&
+            vxc_replica_member_is_up(replica, id) &&
+            peer->digest_index >= replica->reclaim.missed_index &&
             peer->digest_index < replica->reclaim.checkpoint_index) {
             return VXC_PLANTED(expiry_ignores_followers);
         }
@@ -128,7 +130,7 @@ static void await_checkpoint(struct vxc_replica *replica, uint64_t now_ms)
 {
     static const struct vxc_duty_cycle cycle = {.pause_ratio = VXC_RECLAIM_PAUSE_FACTOR,
                                                 .pause_max = VXC_RECLAIM_PAUSE_MS_MAX};
-    struct vxc_replica_reclaim *e = &replica->reclaim;
+    struct vxc_replica_row_removal_budget *e = &replica->reclaim;
     const uint64_t took_ms = now_ms - e->checkpoint_ms;
 
     /* A commit without disk space may succeed only after further removals. */
@@ -137,7 +139,7 @@ static void await_checkpoint(struct vxc_replica *replica, uint64_t now_ms)
             : replica->write_behind.committed.index < e->checkpoint_index) {
         return;
     }
-    if (!followers_have_committed(replica)) {
+    if (!followers_committed_checkpoint(replica)) {
         if (took_ms < COMMIT_MS_MAX) {
             return;
         }
@@ -165,17 +167,17 @@ static void propose_batch(void *data, const struct vxc_command *command)
     (void)propose(data, command); /* after a failure, the next plan selects these rows again */
 }
 
-static void remove_backlog(struct vxc_replica *replica, uint64_t now_ms)
+static void propose_row_removals(struct vxc_replica *replica, uint64_t now_ms)
 {
-    struct vxc_replica_reclaim *e = &replica->reclaim;
-    const uint64_t batch = batch_rows(replica);
+    struct vxc_replica_row_removal_budget *e = &replica->reclaim;
+    const uint64_t batch = rows_per_removal_batch(replica);
     const uint64_t budget = VXC_PLANTED(expiry_without_budget) ? UINT64_MAX : e->budget_rows;
-    const uint64_t rows = vxc_min_u64(vxc_min_u64(budget, readable_rows(replica)),
+    const uint64_t rows = vxc_min_u64(vxc_min_u64(budget, rows_within_read_time_limit(replica)),
                                       vxc_min_u64(batch + e->earned_rows, BATCHES_MAX * batch));
 
     e->earned_rows = 0;
     vxc_fsm_plan_reclaim(replica->options.fsm, rows, replica, propose_batch);
-    if (rows == budget && rows < backlog_rows(replica) && e->checkpoint_index == 0 &&
+    if (rows == budget && rows < rows_awaiting_removal(replica) && e->checkpoint_index == 0 &&
         e->refill_ms == 0) {
         /* This EXPIRE command acts as a checkpoint, but unlike CHECKPOINT is accepted on a full
          * disk. */
@@ -187,7 +189,7 @@ static void remove_backlog(struct vxc_replica *replica, uint64_t now_ms)
 /* The open entry is dropped if the log has run out of space. */
 static void forget_dropped_proposals(struct vxc_replica *replica, uint64_t now_ms)
 {
-    struct vxc_replica_reclaim *e = &replica->reclaim;
+    struct vxc_replica_row_removal_budget *e = &replica->reclaim;
     const uint64_t last_index =
         vxc_engine_last_index(replica->engine) + (replica->proposals.open_count > 0);
 
@@ -198,38 +200,38 @@ static void forget_dropped_proposals(struct vxc_replica *replica, uint64_t now_m
     }
 }
 
-uint64_t vxc_replica_reclaim(struct vxc_replica *replica, uint64_t now_ms)
+uint64_t vxc_replica_reclaim_dead_rows(struct vxc_replica *replica, uint64_t now_ms)
 {
-    struct vxc_replica_reclaim *e = &replica->reclaim;
+    struct vxc_replica_row_removal_budget *e = &replica->reclaim;
     const uint64_t wait_ms = vxc_fsm_count_reclaimable(replica->options.fsm) ? 0 : UINT64_MAX;
 
     if (!replica->ready) {
         return wait_ms;
     }
     if (e->term != replica->term) {
-        begin_term(replica);
+        reset_budget_for_new_term(replica);
     }
-    update_budget(replica, now_ms);
+    update_removal_budget(replica, now_ms);
     forget_dropped_proposals(replica, now_ms);
     if (e->checkpoint_index != 0) {
         await_checkpoint(replica, now_ms);
     }
     if (e->refill_ms != 0 && now_ms >= e->refill_ms) {
         e->refill_ms = 0;
-        e->budget_rows = vxc_max_u64(e->budget_rows, window_rows(replica));
+        e->budget_rows = vxc_max_u64(e->budget_rows, removals_per_checkpoint(replica));
     }
-    if (backlog_rows(replica) == 0) {
+    if (rows_awaiting_removal(replica) == 0) {
         /* start small again: the next rows to remove may be slower to commit */
         e->window_batches = 1;
         return wait_ms;
     }
     if (replica->applied_index >= e->proposed_index && now_ms >= e->retry_ms) {
-        remove_backlog(replica, now_ms);
+        propose_row_removals(replica, now_ms);
     }
     return vxc_min_u64(wait_ms, e->refill_ms != 0 ? e->refill_ms - now_ms : RETRY_MS);
 }
 
-uint8_t vxc_replica_entry_flags(const struct vxc_replica *replica)
+uint8_t vxc_replica_next_entry_expiry_flags(const struct vxc_replica *replica)
 {
     const struct vxc_fsm *fsm = replica->options.fsm;
 
@@ -243,9 +245,10 @@ uint8_t vxc_replica_entry_flags(const struct vxc_replica *replica)
         !VXC_PLANTED(expiry_stalls_every_entry)) {
         return VXC_ENTRY_DEFERS_EXPIRY | VXC_ENTRY_HOLDS_EXPIRY;
     }
-    uint8_t flags = readable_rows(replica) < VXC_REAP_ROWS_PER_ENTRY ? VXC_ENTRY_SLOWS_EXPIRY : 0;
+    uint8_t flags =
+        rows_within_read_time_limit(replica) < VXC_REAP_ROWS_PER_ENTRY ? VXC_ENTRY_SLOWS_EXPIRY : 0;
 
-    if (replica->reclaim.budget_rows < VXC_EXPIRY_ROWS_PER_ENTRY || vxc_fsm_has_expired(fsm)) {
+    if (replica->reclaim.budget_rows < VXC_EXPIRY_ROWS_PER_ENTRY || vxc_fsm_has_expired_rows(fsm)) {
         flags |= VXC_ENTRY_DEFERS_EXPIRY;
     }
     return flags;

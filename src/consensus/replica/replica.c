@@ -49,12 +49,12 @@ int vxc_replica_store_vote(void *data, uint64_t term, uint64_t voted_for)
     } else {
         replica->vote_retry_ms = vxc_replica_now_ms(replica) + VOTE_RETRY_MS;
         replica->restart_engine = true;
-        vxc_replica_back_off(replica, rv);
+        vxc_replica_suspend_appends(replica, rv);
     }
     return rv;
 }
 
-static bool has_configuration_from(const struct vxc_log *log, uint64_t index)
+static bool has_configuration_at_or_after(const struct vxc_log *log, uint64_t index)
 {
     while (index <= vxc_log_last_index(log) && vxc_log_type(log, index) != VXC_LOG_CHANGE) {
         index++;
@@ -74,12 +74,12 @@ static void append_entries(void *data, uint64_t index, const struct vxc_engine_e
         return; /* the vote or an earlier step of this event found no space */
     }
     if (index <= vxc_log_last_index(log)) {
-        const bool drops_configuration = has_configuration_from(log, index);
+        const bool drops_configuration = has_configuration_at_or_after(log, index);
         const int rv = vxc_replica_truncate(replica, index, replica->vote.term);
 
         if (rv != 0) {
             replica->restart_engine = true;
-            vxc_replica_back_off(replica, rv);
+            vxc_replica_suspend_appends(replica, rv);
             return;
         }
         /* G11: libraft rolls back to the last configuration that it saw committed, which can be
@@ -99,7 +99,7 @@ static void append_entries(void *data, uint64_t index, const struct vxc_engine_e
         rv = vxc_log_append(log, index + i, entries[i].term, entries[i].type, entries[i].payload);
         if (vxc_is_resource_error(rv)) {
             replica->restart_engine = true;
-            vxc_replica_back_off(replica, rv);
+            vxc_replica_suspend_appends(replica, rv);
             return;
         }
         if (rv != 0) {
@@ -124,9 +124,10 @@ static void install_snapshot(void *data, const struct vxc_log_base *base)
                   base->index);
     }
     vxc_buffer_clear(&replica->install_configuration);
-    vxc_need_memory(vxc_buffer_append(&replica->install_configuration, base->configuration.data,
-                                      base->configuration.size) == 0,
-                    "a Raft configuration");
+    vxc_exit_unless_allocated(vxc_buffer_append(&replica->install_configuration,
+                                                base->configuration.data,
+                                                base->configuration.size) == 0,
+                              "a Raft configuration");
     replica->install = *base;
     replica->install.configuration = vxc_buffer_slice(&replica->install_configuration);
     replica->install_from = replica->receiving_from;
@@ -165,8 +166,8 @@ static int start_engine(struct vxc_replica *replica, struct vxc_error *err)
     if (index != 0 && state.term == 0) {
         state.term = vxc_store_meta(replica->options.store)->applied_term;
     }
-    return vxc_recovery_start(replica->engine, vxc_replica_now_ms(replica), replica->options.log,
-                              &state, &replica->vote, err);
+    return vxc_recovery_start_engine(replica->engine, vxc_replica_now_ms(replica),
+                                     replica->options.log, &state, &replica->vote, err);
 }
 
 void vxc_replica_restart_engine(struct vxc_replica *replica)
@@ -231,11 +232,11 @@ static void flush_log(struct vxc_replica *replica)
     vxc_write_behind_on_logged(&replica->write_behind, bytes - bytes % VXC_LOG_BLOCK_SIZE);
     if (vxc_log_flush(log) == VXC_ENOSPC) {
         /* The entries stay in the log's memory, and are written when there is space. */
-        vxc_replica_back_off(replica, VXC_ENOSPC);
+        vxc_replica_suspend_appends(replica, VXC_ENOSPC);
     }
 }
 
-uint64_t vxc_replica_trailing_bytes(const struct vxc_replica *replica)
+uint64_t vxc_replica_default_trailing_log_bytes(const struct vxc_replica *replica)
 {
     if (replica->options.trailing_bytes != 0) {
         return replica->options.trailing_bytes;
@@ -244,15 +245,15 @@ uint64_t vxc_replica_trailing_bytes(const struct vxc_replica *replica)
 }
 
 /* With initial-size segments or a nearly full disk, only what members and backups need is kept. */
-static uint64_t trailing_bytes(const struct vxc_replica *replica, uint64_t base_index)
+static uint64_t log_bytes_to_keep_below_base(const struct vxc_replica *replica, uint64_t base_index)
 {
-    return vxc_max_u64(vxc_replica_keeps_log_short(replica) ? 0
-                                                            : vxc_replica_trailing_bytes(replica),
-                       vxc_replica_retention_bytes(replica, base_index));
+    return vxc_max_u64(
+        vxc_replica_keeps_log_short(replica) ? 0 : vxc_replica_default_trailing_log_bytes(replica),
+        vxc_replica_log_bytes_to_retain(replica, base_index));
 }
 
-static void note_compaction(struct vxc_replica *replica, int rv, const struct vxc_error *err,
-                            uint64_t time_ms)
+static void handle_compaction_result(struct vxc_replica *replica, int rv,
+                                     const struct vxc_error *err, uint64_t time_ms)
 {
     replica->base_retry_ms = rv == 0 ? 0 : time_ms + BASE_RETRY_MS;
     if (rv != 0 && !vxc_is_resource_error(rv)) {
@@ -275,7 +276,7 @@ static bool finish_compaction(struct vxc_replica *replica, uint64_t time_ms)
     if (rv == VXC_EBUSY) {
         return false;
     }
-    note_compaction(replica, rv, &err, time_ms);
+    handle_compaction_result(replica, rv, &err, time_ms);
     if (rv == 0) {
         vxc_engine_on_log_trimmed(replica->engine, time_ms, vxc_log_base(log),
                                   vxc_log_first_index(log));
@@ -290,7 +291,7 @@ static void compact(struct vxc_replica *replica, const struct vxc_log_base *base
     const int rv = vxc_log_begin_compaction(replica->options.log, base, trailing_bytes, &err);
 
     if (rv != 0) {
-        note_compaction(replica, rv, &err, time_ms);
+        handle_compaction_result(replica, rv, &err, time_ms);
     }
     /* if it is still running, a later turn finishes it */
     (void)finish_compaction(replica, time_ms);
@@ -298,7 +299,7 @@ static void compact(struct vxc_replica *replica, const struct vxc_log_base *base
 
 /* Drops trailing log as soon as it is unneeded or its disk space is needed, even if the base does
  * not move. */
-static void release_retained(struct vxc_replica *replica, uint64_t time_ms)
+static void drop_unneeded_retained_log(struct vxc_replica *replica, uint64_t time_ms)
 {
     const struct vxc_log *log = replica->options.log;
     const struct vxc_log_base base = *vxc_log_base(log);
@@ -314,14 +315,14 @@ static void release_retained(struct vxc_replica *replica, uint64_t time_ms)
         return;
     }
     replica->retention.release_ms = time_ms + RELEASE_MS;
-    keep = trailing_bytes(replica, base.index);
-    if (keep == 0 && vxc_replica_follower_needs(replica, base.index)) {
-        keep = vxc_replica_trailing_bytes(replica);
+    keep = log_bytes_to_keep_below_base(replica, base.index);
+    if (keep == 0 && vxc_replica_follower_needs_entry(replica, base.index)) {
+        keep = vxc_replica_default_trailing_log_bytes(replica);
     }
-    if (vxc_log_exceeds_trailing(log, keep)) {
+    if (vxc_log_exceeds_retained_bytes(log, keep)) {
         compact(replica, &base, keep, time_ms);
     }
-    vxc_replica_check_retention(replica);
+    vxc_replica_update_retention_index(replica);
 }
 
 /* Makes the synced state the log's base, and trims the engine and the log to it. */
@@ -342,20 +343,20 @@ static void trim_log(struct vxc_replica *replica, uint64_t time_ms)
     }
     /* Do not move the base past a snapshot that is being sent: the engine's heartbeats refer to the
      * base, so the follower would be sent another snapshot. */
-    if (replica->held_index < synced->index && !vxc_replica_needs_held_space(replica) &&
-        !vxc_replica_is_stalled(replica, VXC_WAIT_LOG_TRUNCATION)) {
+    if (replica->held_index < synced->index && !vxc_replica_must_free_snapshot_space(replica) &&
+        !vxc_replica_has_write_waiting_for(replica, VXC_WAIT_LOG_TRUNCATION)) {
         return;
     }
     if (replica->disk.hangs) {
         return; /* a shutdown would wait for the hung disk */
     }
     if (replica->space.tight && !replica->stopping &&
-        vxc_replica_follower_needs(replica, synced->index)) {
+        vxc_replica_follower_needs_entry(replica, synced->index)) {
         /* keep the entries for the follower, whose disk probably has no space for a snapshot
          * either */
         return;
     }
-    compact(replica, synced, trailing_bytes(replica, synced->index), time_ms);
+    compact(replica, synced, log_bytes_to_keep_below_base(replica, synced->index), time_ms);
 }
 
 /* Exits if a query has hit corruption or a read error. Its client has already received an error. */
@@ -386,7 +387,7 @@ uint64_t vxc_replica_turn(struct vxc_replica *replica)
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_watch_space(replica, time_ms));
     vxc_replica_update_admission(replica, time_ms);
     vxc_replica_checkpoint_if_due(replica, time_ms);
-    wait_ms = vxc_min_u64(wait_ms, vxc_replica_continue_roll_call(replica, time_ms));
+    wait_ms = vxc_min_u64(wait_ms, vxc_replica_continue_liveness_check(replica, time_ms));
     /* first, so that the disk writes while earlier entries are applied */
     vxc_replica_submit_proposed(replica);
     flush_log(replica);
@@ -401,9 +402,9 @@ uint64_t vxc_replica_turn(struct vxc_replica *replica)
         vxc_replica_on_primary_known(replica);
     }
     vxc_replica_reconcile_topology(replica, time_ms);
-    wait_ms = vxc_min_u64(wait_ms, vxc_replica_reclaim(replica, time_ms));
+    wait_ms = vxc_min_u64(wait_ms, vxc_replica_reclaim_dead_rows(replica, time_ms));
     vxc_replica_submit_proposed(replica); /* proposals that resulted from apply */
-    wait_ms = vxc_min_u64(wait_ms, vxc_replica_tick(replica));
+    wait_ms = vxc_min_u64(wait_ms, vxc_replica_log_time_if_due(replica));
     flush_log(replica);
     if (!replica->options.apply_each) {
         wait_ms = vxc_min_u64(wait_ms, vxc_write_behind_turn(&replica->write_behind, time_ms));
@@ -411,9 +412,9 @@ uint64_t vxc_replica_turn(struct vxc_replica *replica)
         /* with `--apply each`, this only starts syncs */
         (void)vxc_write_behind_turn(&replica->write_behind, time_ms);
     }
-    vxc_replica_measure_queue(replica, time_ms);
-    vxc_replica_assess_fitness(replica, time_ms);
-    vxc_replica_hand_over(replica, time_ms);
+    vxc_replica_measure_write_throughput(replica, time_ms);
+    vxc_replica_update_impairment(replica, time_ms);
+    vxc_replica_hand_over_if_impaired(replica, time_ms);
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_serve_reads(replica));
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_measure_lag(replica, time_ms));
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_coordinate_failover(replica));
@@ -422,10 +423,10 @@ uint64_t vxc_replica_turn(struct vxc_replica *replica)
     vxc_replica_update_remote_standbys(replica, time_ms);
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_batch_wait_ms(replica, time_ms));
     trim_log(replica, time_ms);
-    release_retained(replica, time_ms);
-    wait_ms = vxc_min_u64(wait_ms, vxc_log_idle(log, time_ms));
-    wait_ms =
-        vxc_min_u64(wait_ms, vxc_log_expire_dropped(log, replica->space.recycle_max, time_ms));
+    drop_unneeded_retained_log(replica, time_ms);
+    wait_ms = vxc_min_u64(wait_ms, vxc_log_on_idle(log, time_ms));
+    wait_ms = vxc_min_u64(
+        wait_ms, vxc_log_expire_dropped_segments(log, replica->space.recycle_max, time_ms));
     vxc_table_end_turn(replica->options.table);
 
     timeout_ms = vxc_engine_timeout_ms(replica->engine);
@@ -437,15 +438,15 @@ uint64_t vxc_replica_turn(struct vxc_replica *replica)
     return has_new_durable_entries(replica) ? 0 : wait_ms;
 }
 
-void vxc_replica_on_log(struct vxc_replica *replica)
+void vxc_replica_on_log_fd_readable(struct vxc_replica *replica)
 {
     /* The turn applies these entries, after it has started writing the new proposals. */
     (void)vxc_log_poll(replica->options.log);
 }
 
-void vxc_replica_on_store(struct vxc_replica *replica)
+void vxc_replica_on_store_fd_readable(struct vxc_replica *replica)
 {
-    vxc_write_behind_collect(&replica->write_behind);
+    vxc_write_behind_collect_finished(&replica->write_behind);
 }
 
 /* ---- creation and teardown ---- */
@@ -557,7 +558,7 @@ int vxc_replica_commit_status(const struct vxc_replica *replica, uint64_t index)
 
 void vxc_replica_commit_and_wait(struct vxc_replica *replica)
 {
-    vxc_replica_finish_entry(replica);
+    vxc_replica_finish_paused_entry(replica);
     (void)vxc_write_behind_commit_and_wait(
         &replica->write_behind); /* without space, the rows stay in the log and in memory */
 }
@@ -574,7 +575,7 @@ void vxc_replica_stop(struct vxc_replica *replica)
     vxc_log_sync(replica->options.log);
     while (advance_commit_and_apply(replica)) {
     }
-    vxc_replica_fail_all(replica, VXC_EUNKNOWN);
+    vxc_replica_fail_pending_requests(replica, VXC_EUNKNOWN);
     vxc_replica_abort_failover(replica);
     /* blocks, because the replica is stopping */
     (void)finish_compaction(replica, vxc_replica_now_ms(replica));
@@ -598,7 +599,7 @@ bool vxc_replica_is_primary(const struct vxc_replica *replica)
 bool vxc_replica_awaits_snapshot(const struct vxc_replica *replica)
 {
     return replica->diverged ||
-           (vxc_engine_installing(replica->engine) && !replica->restart_engine);
+           (vxc_engine_is_installing_snapshot(replica->engine) && !replica->restart_engine);
 }
 
 bool vxc_replica_is_ready(const struct vxc_replica *replica)
@@ -651,12 +652,12 @@ void vxc_replica_status(struct vxc_replica *replica, struct vxc_replica_status *
         .applied_index = replica->applied_index,
         .last_index = vxc_log_last_index(options->log),
         .durable_index = vxc_log_durable_index(options->log),
-        .lmdb_applied_index = vxc_write_behind_rows_index(&replica->write_behind),
+        .lmdb_applied_index = vxc_write_behind_stored_index(&replica->write_behind),
         .synced_index = store.synced_index,
         .unsynced_log_bytes = vxc_write_behind_unsynced_log_bytes(&replica->write_behind),
         .log_first_index = vxc_log_first_index(options->log),
         .state_digest = vxc_store_digest(options->store),
-        .digest_index = vxc_write_behind_rows_index(&replica->write_behind),
+        .digest_index = vxc_write_behind_stored_index(&replica->write_behind),
         .checkpoint_index = replica->write_behind.checkpoint_index,
         .checkpoint_digest = replica->write_behind.checkpoint_digest,
         .uncommitted_bytes = vxc_proposals_bytes(&replica->proposals),
@@ -669,7 +670,7 @@ void vxc_replica_status(struct vxc_replica *replica, struct vxc_replica_status *
         .headroom_bytes = replica->space.known ? vxc_space_headroom(&disk) : UINT64_MAX,
         .shortfall_bytes = replica->space.known ? vxc_space_shortfall(&replica->space.disk) : 0,
         .is_limited_by_map =
-            replica->space.known && vxc_space_is_limited_by_map(&replica->space.disk),
+            replica->space.known && vxc_space_is_limited_by_lmdb_map(&replica->space.disk),
         .impairment = replica->fitness.impairment,
         .impaired_ms = replica->fitness.impaired_ms,
         .last_term = vxc_replica_last_term(replica),

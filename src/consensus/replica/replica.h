@@ -12,8 +12,8 @@
  *
  * The replica uses no system clock and no socket. Time, randomness, log, vote and state come from
  * the options, so the same code runs in the simulator. The owner calls turn() once per loop
- * iteration, and on_log() and on_store() when the descriptors of the log and the store are
- * readable.
+ * iteration, and on_log() and on_store_fd_readable() when the descriptors of the log and the store
+ * are readable.
  *
  * Rows are committed to LMDB at entry boundaries, by size or age (disk/write_behind.h). The log is
  * then compacted: the store is synced (vxc_store_sync), the log's base advances to the synced index
@@ -159,8 +159,8 @@ int vxc_replica_propose(struct vxc_replica *replica, const struct vxc_command *c
 
 /* Does the work of one loop iteration. Returns the most milliseconds until the next call. */
 uint64_t vxc_replica_turn(struct vxc_replica *replica);
-void vxc_replica_on_log(struct vxc_replica *replica);
-void vxc_replica_on_store(struct vxc_replica *replica);
+void vxc_replica_on_log_fd_readable(struct vxc_replica *replica);
+void vxc_replica_on_store_fd_readable(struct vxc_replica *replica);
 
 /* Starts a linearizable read. If *round is 0, it may be served now, because this node is the only
  * voter and no expiry is overdue. Otherwise it must wait until on_reads reports this or a later
@@ -170,10 +170,11 @@ void vxc_replica_on_store(struct vxc_replica *replica);
 int vxc_replica_read(struct vxc_replica *replica, uint32_t spacing_ms, uint64_t *round);
 /* A ReadIndex round that a quorum has confirmed, but whose reads still wait for overdue expiries; 0
  * = none. It suffices for renewing a lease. */
-uint64_t vxc_replica_withheld_round(const struct vxc_replica *replica);
+uint64_t vxc_replica_read_round_awaiting_expiry(const struct vxc_replica *replica);
 /* The cluster time at which the primary's term began or its process last resumed from a pause.
- * Reads must not return map entries whose TTL had ended by then (vxc_fsm_query_is_late). */
-uint64_t vxc_replica_overdue_ms(const struct vxc_replica *replica);
+ * Reads must not return map entries whose TTL had ended by then
+ * (vxc_fsm_query_sees_overdue_entry). */
+uint64_t vxc_replica_expiry_cutoff_ms(const struct vxc_replica *replica);
 /* Whether this is a ready primary that can store entries, so that a request may wait for expiry
  * events or removals. */
 bool vxc_replica_can_make_progress(const struct vxc_replica *replica);
@@ -222,9 +223,9 @@ void vxc_replica_offer_snapshot(struct vxc_replica *replica, uint64_t peer,
                                 const struct vxc_log_base *snapshot);
 /* Keeps the entries after `index` in the log, and its base at or below `index`, until the next call
  * (UINT64_MAX releases them) or until writes need the disk space. */
-void vxc_replica_hold_log(struct vxc_replica *replica, uint64_t index);
+void vxc_replica_keep_log_after(struct vxc_replica *replica, uint64_t index);
 /* Whether the snapshots in progress must be aborted, because writes need their pages. */
-bool vxc_replica_needs_pinned_pages(const struct vxc_replica *replica);
+bool vxc_replica_must_abort_snapshots(const struct vxc_replica *replica);
 
 /* ---- members ---- */
 
@@ -266,7 +267,7 @@ int vxc_replica_remove(struct vxc_replica *replica, uint64_t id, struct vxc_prop
 const struct vxc_intended_topology *
 vxc_replica_intended_topology(const struct vxc_replica *replica);
 /* On the primary: whether the intended topology has a vacancy among the voters for this standby. */
-bool vxc_replica_has_vacancy(struct vxc_replica *replica, uint64_t id);
+bool vxc_replica_has_voter_vacancy_for(struct vxc_replica *replica, uint64_t id);
 /* On the primary: a change is waiting for the members, or is not committed yet. */
 bool vxc_replica_is_changing_members(const struct vxc_replica *replica);
 /* Transfers the primary role to `id` (0 = the best follower); on_role reports the outcome.
@@ -275,13 +276,13 @@ int vxc_replica_transfer(struct vxc_replica *replica, uint64_t id, struct vxc_er
 
 /* Sets the numbers of clients that reach this primary, and that have returned to this follower
  * because they cannot reach the primary. */
-void vxc_replica_note_clients(struct vxc_replica *replica, uint32_t served, uint32_t stranded);
+void vxc_replica_set_client_counts(struct vxc_replica *replica, uint32_t served, uint32_t stranded);
 /* The node is about to stop, and should not become the primary. */
 void vxc_replica_note_shutdown(struct vxc_replica *replica);
 
 /* Whether a transfer to another site is in the first of its two round trips, while the target
  * receives the rest of the log. New writes should wait instead of being retried with backoff. */
-bool vxc_replica_prepares_remote_transfer(const struct vxc_replica *replica);
+bool vxc_replica_is_preparing_site_transfer(const struct vxc_replica *replica);
 /* The target of a transfer to another site while it is being elected; otherwise 0. Proposals then
  * fail with VXC_ENOTPRIMARY, so that clients connect to the target early. */
 uint64_t vxc_replica_remote_transferee(const struct vxc_replica *replica);
@@ -353,7 +354,7 @@ uint64_t vxc_replica_queue_space(const struct vxc_replica *replica,
                                  enum vxc_write_priority priority);
 uint64_t vxc_replica_queue_bytes(const struct vxc_replica *replica);
 /* Call in every turn in which writes wait for queue space. */
-void vxc_replica_note_queue_wait(struct vxc_replica *replica);
+void vxc_replica_record_write_queue_wait(struct vxc_replica *replica);
 
 /* Whether admission delays such a write, so that propose() would return VXC_EBUSY. Call in every
  * turn while the write is held, which speeds up the awaited work. */
@@ -362,7 +363,7 @@ bool vxc_replica_write_must_wait(struct vxc_replica *replica, enum vxc_write_cla
 
 /* The decision for a write that adds `size` bytes, without recording it. VXC_ACCEPT unless this is
  * a ready primary. */
-enum vxc_admission vxc_replica_preview_write(struct vxc_replica *replica, uint64_t size);
+enum vxc_admission vxc_replica_preview_admission(struct vxc_replica *replica, uint64_t size);
 
 /* Cluster time now on the primary; elsewhere, that of the last applied entry. */
 uint64_t vxc_replica_time_ms(const struct vxc_replica *replica);
@@ -390,7 +391,7 @@ struct vxc_replica_status {
     /* the node has voted for a failover whose epoch has had no primary yet */
     bool failover_incomplete;
     bool no_space;
-    bool is_limited_by_map; /* see vxc_space_is_limited_by_map() */
+    bool is_limited_by_map; /* see vxc_space_is_limited_by_lmdb_map() */
 };
 void vxc_replica_status(struct vxc_replica *replica, struct vxc_replica_status *status);
 

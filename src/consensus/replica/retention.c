@@ -24,14 +24,14 @@ void vxc_replica_init_retention(struct vxc_replica *replica)
     };
 }
 
-void vxc_replica_set_backup(struct vxc_replica *replica, uint64_t index, uint64_t space_bytes)
+void vxc_replica_set_last_backup(struct vxc_replica *replica, uint64_t index, uint64_t space_bytes)
 {
     replica->retention.backup_index = index;
     replica->retention.backup_space_bytes = space_bytes;
 }
 
 /* Compares the bytes that a member at `index` lacks with the state's size. */
-static bool is_cheaper_than_snapshot(const struct vxc_replica *replica, uint64_t index)
+static bool is_replay_cheaper_than_snapshot(const struct vxc_replica *replica, uint64_t index)
 {
     const struct vxc_log *log = replica->options.log;
 
@@ -39,7 +39,7 @@ static bool is_cheaper_than_snapshot(const struct vxc_replica *replica, uint64_t
            vxc_log_entry_bytes_after(log, index) <= replica->write_behind.state_bytes;
 }
 
-uint64_t vxc_replica_retain_index(const struct vxc_replica *replica)
+uint64_t vxc_replica_oldest_index_members_need(const struct vxc_replica *replica)
 {
     const struct vxc_replica_retention *r = &replica->retention;
     uint64_t index = vxc_log_last_index(replica->options.log);
@@ -48,7 +48,8 @@ uint64_t vxc_replica_retain_index(const struct vxc_replica *replica)
     if (replica->role != VXC_ENGINE_LEADER) {
         /* members_index came from the primary and may be outdated; a primary before release 0.2.0
          * sends none. */
-        return replica->remote.count > 0 || is_cheaper_than_snapshot(replica, r->members_index)
+        return replica->remote.count > 0 ||
+                       is_replay_cheaper_than_snapshot(replica, r->members_index)
                    ? r->members_index
                    : index;
     }
@@ -60,7 +61,8 @@ uint64_t vxc_replica_retain_index(const struct vxc_replica *replica)
 
         if (vxc_replica_is_remote_standby(replica, id)) {
             index = vxc_min_u64(index, match);
-        } else if (id != replica->options.node_id && is_cheaper_than_snapshot(replica, position)) {
+        } else if (id != replica->options.node_id &&
+                   is_replay_cheaper_than_snapshot(replica, position)) {
             index = vxc_min_u64(index, position);
         }
     }
@@ -68,7 +70,7 @@ uint64_t vxc_replica_retain_index(const struct vxc_replica *replica)
 }
 
 /* Bytes of trailing log that the option and the disk allow. */
-static uint64_t limit_bytes(const struct vxc_replica *replica)
+static uint64_t retained_log_bytes_max(const struct vxc_replica *replica)
 {
     const struct vxc_replica_space *space = &replica->space;
     uint64_t limit = replica->options.retention_bytes;
@@ -82,35 +84,37 @@ static uint64_t limit_bytes(const struct vxc_replica *replica)
     return space->known ? vxc_min_u64(limit, space->retention_max) : limit;
 }
 
-uint64_t vxc_replica_retention_bytes(const struct vxc_replica *replica, uint64_t base_index)
+uint64_t vxc_replica_log_bytes_to_retain(const struct vxc_replica *replica, uint64_t base_index)
 {
     const uint64_t oldest = base_index - vxc_min_u64(base_index, RETAINED_ENTRIES_MAX);
-    const uint64_t needed =
-        vxc_min_u64(vxc_replica_retain_index(replica), replica->retention.backup_index);
+    const uint64_t needed = vxc_min_u64(vxc_replica_oldest_index_members_need(replica),
+                                        replica->retention.backup_index);
 
     return vxc_min_u64(
-        vxc_log_trailing_bytes(replica->options.log, vxc_max_u64(needed, oldest), base_index),
-        limit_bytes(replica));
+        vxc_log_bytes_to_retain_from(replica->options.log, vxc_max_u64(needed, oldest), base_index),
+        retained_log_bytes_max(replica));
 }
 
-static uint64_t retained_from(const struct vxc_replica *replica, uint64_t index)
+static uint64_t retained_bytes_from_index(const struct vxc_replica *replica, uint64_t index)
 {
     const struct vxc_log *log = replica->options.log;
-    const uint64_t trailing = vxc_log_trailing_bytes(log, index, vxc_log_base(log)->index);
-    const uint64_t usual = vxc_log_is_small(log) ? 0 : vxc_replica_trailing_bytes(replica);
+    const uint64_t trailing = vxc_log_bytes_to_retain_from(log, index, vxc_log_base(log)->index);
+    const uint64_t usual =
+        vxc_log_has_initial_segment_size(log) ? 0 : vxc_replica_default_trailing_log_bytes(replica);
 
     return trailing - vxc_min_u64(trailing, usual);
 }
 
 uint64_t vxc_replica_retained_bytes(const struct vxc_replica *replica)
 {
-    return retained_from(replica, 0);
+    return retained_bytes_from_index(replica, 0);
 }
 
 uint64_t vxc_replica_remote_retained_bytes(const struct vxc_replica *replica)
 {
-    return replica->remote.count == 0 ? 0
-                                      : retained_from(replica, vxc_replica_retain_index(replica));
+    return replica->remote.count == 0
+               ? 0
+               : retained_bytes_from_index(replica, vxc_replica_oldest_index_members_need(replica));
 }
 
 uint64_t vxc_replica_reclaimable_log_bytes(const struct vxc_replica *replica)
@@ -121,7 +125,7 @@ uint64_t vxc_replica_reclaimable_log_bytes(const struct vxc_replica *replica)
     return vxc_replica_retained_bytes(replica) + stats.bytes_dropped;
 }
 
-void vxc_replica_check_retention(struct vxc_replica *replica)
+void vxc_replica_update_retention_index(struct vxc_replica *replica)
 {
     const struct vxc_log *log = replica->options.log;
     struct vxc_replica_retention *r = &replica->retention;
@@ -130,7 +134,8 @@ void vxc_replica_check_retention(struct vxc_replica *replica)
         r->inherited_index = vxc_max_u64(r->members_index, vxc_log_first_index(log));
         return;
     }
-    r->members_index = vxc_replica_retain_index(replica); /* needed once this node steps down */
+    r->members_index =
+        vxc_replica_oldest_index_members_need(replica); /* needed once this node steps down */
     for (uint32_t i = 0; i < replica->remote.count; i++) {
         const uint64_t id = replica->remote.standbys[i];
         struct vxc_replica_peer *peer = vxc_replica_peer(replica, id);

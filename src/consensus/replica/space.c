@@ -28,13 +28,14 @@ enum {
 void vxc_replica_grow_storage(struct vxc_replica *replica)
 {
     vxc_store_grow_reserve(replica->options.store);
-    vxc_log_grow(replica->options.log,
-                 replica->options.may_roll_back ? VXC_LOG_SEGMENT_SIZE : VXC_LOG_SEGMENT_SIZE_MIN);
+    vxc_log_grow_segments(replica->options.log, replica->options.may_roll_back
+                                                    ? VXC_LOG_SEGMENT_SIZE
+                                                    : VXC_LOG_SEGMENT_SIZE_MIN);
 }
 
 /* Only a single node can refuse every entry that it has no space for. A member of a cluster must be
  * able to store the largest one, or that entry could block the deletes behind it. */
-static void grow_with_use(struct vxc_replica *replica)
+static void grow_storage_if_needed(struct vxc_replica *replica)
 {
     struct vxc_configuration newest;
 
@@ -42,14 +43,14 @@ static void grow_with_use(struct vxc_replica *replica)
     if (newest.count != 1 || replica->options.may_roll_back ||
         replica->write_behind.state_bytes >= VXC_STATE_SMALL_BYTES) {
         vxc_replica_grow_storage(replica);
-    } else if (!vxc_log_is_small(replica->options.log)) {
+    } else if (!vxc_log_has_initial_segment_size(replica->options.log)) {
         vxc_store_grow_reserve(replica->options.store);
     }
 }
 
 bool vxc_replica_keeps_log_short(const struct vxc_replica *replica)
 {
-    return replica->space.tight || vxc_log_is_small(replica->options.log);
+    return replica->space.tight || vxc_log_has_initial_segment_size(replica->options.log);
 }
 
 /* ---- measuring ---- */
@@ -61,7 +62,7 @@ static uint64_t unapplied_bytes(const struct vxc_replica *replica)
                : vxc_log_bytes_after(replica->options.log, replica->applied_index);
 }
 
-static struct vxc_space_backlog backlog_of(const struct vxc_replica *replica)
+static struct vxc_space_backlog measure_uncommitted_writes(const struct vxc_replica *replica)
 {
     struct vxc_table_stats table;
 
@@ -74,7 +75,7 @@ static struct vxc_space_backlog backlog_of(const struct vxc_replica *replica)
 /* Whether every write fits, even if the maximum backlog is admitted before the next measurement. */
 static bool has_ample_space(const struct vxc_replica *replica)
 {
-    struct vxc_space_backlog backlog = backlog_of(replica);
+    struct vxc_space_backlog backlog = measure_uncommitted_writes(replica);
 
     backlog.rows += replica->space.disk.state.live / replica->write_behind.page_size;
     backlog.row_bytes += VXC_DIRTY_BYTES_MAX;
@@ -83,7 +84,7 @@ static bool has_ample_space(const struct vxc_replica *replica)
 }
 
 /* Tracks deletes that may soon become free space, here or on a follower. */
-static void track_shrinkage(struct vxc_replica *replica, uint64_t now_ms)
+static void track_state_shrinkage(struct vxc_replica *replica, uint64_t now_ms)
 {
     struct vxc_replica_space *s = &replica->space;
     struct vxc_store_stats store = {0};
@@ -91,9 +92,10 @@ static void track_shrinkage(struct vxc_replica *replica, uint64_t now_ms)
     if (!s->ample || replica->admission.quorum != VXC_SHORTAGE_NONE) {
         vxc_store_stats(replica->options.store, &store);
     }
-    s->shrinking = (s->disk.state.has_garbage || s->disk.state.compacting ||
-                    vxc_fsm_plannable_rows(replica->options.fsm) > VXC_REAP_ROWS_PER_ENTRY) &&
-                   store.pinned_by_pid == 0;
+    s->shrinking =
+        (s->disk.state.has_garbage || s->disk.state.compacting ||
+         vxc_fsm_rows_ready_to_reclaim(replica->options.fsm) > VXC_REAP_ROWS_PER_ENTRY) &&
+        store.pinned_by_pid == 0;
     s->live_peak = vxc_max_u64(s->live_peak, s->disk.state.live);
     if (s->disk.state.compacting ||
         s->live_peak - s->disk.state.live >= VXC_DISK_HYSTERESIS_BYTES) {
@@ -104,13 +106,14 @@ static void track_shrinkage(struct vxc_replica *replica, uint64_t now_ms)
 
 /* Whether to commit now so that the log can drop a segment. Segments retained below the base count
  * only if space is tight: no commit would drop them. */
-static bool trims_early(const struct vxc_replica *replica, const struct vxc_log_stats *log)
+static bool should_trim_log_early(const struct vxc_replica *replica,
+                                  const struct vxc_log_stats *log)
 {
     return vxc_replica_keeps_log_short(replica) &&
            log->segments > 1 + (replica->space.tight ? 0 : log->segments_trailing);
 }
 
-static void measure(struct vxc_replica *replica, uint64_t now_ms)
+static void measure_disk_space(struct vxc_replica *replica, uint64_t now_ms)
 {
     struct vxc_replica_space *s = &replica->space;
     const struct vxc_log *log = replica->options.log;
@@ -123,7 +126,7 @@ static void measure(struct vxc_replica *replica, uint64_t now_ms)
     vxc_log_stats(log, &stats);
     if (!s->known) {
         s->tight = stats.no_space;
-        s->trims_early = trims_early(replica, &stats);
+        s->trims_early = should_trim_log_early(replica, &stats);
         s->recycle_max = VXC_LOG_RECYCLE_BYTES_MAX;
         replica->write_behind.disk_commit_bytes = UINT64_MAX;
         return;
@@ -133,9 +136,9 @@ static void measure(struct vxc_replica *replica, uint64_t now_ms)
     s->disk.log_dropped = stats.bytes_dropped;
     s->disk.log_is_one_file = stats.no_space && stats.segments <= 1 && stats.bytes_dropped == 0;
     /* measured_index is used as the base, because the next compaction moves the base there. */
-    s->retention_max =
-        vxc_space_retention_max(&s->disk, vxc_log_trailing_bytes(log, 0, s->measured_index),
-                                replica->retention.backup_space_bytes);
+    s->retention_max = vxc_space_retained_log_bytes_max(
+        &s->disk, vxc_log_bytes_to_retain_from(log, 0, s->measured_index),
+        replica->retention.backup_space_bytes);
     /* Retained log counts as dropped segments, because it is released before a write is refused. */
     retained = vxc_replica_retained_bytes(replica);
     s->disk.log -= retained;
@@ -144,36 +147,37 @@ static void measure(struct vxc_replica *replica, uint64_t now_ms)
         !replica->write_behind.no_space && replica->base_retry_ms == 0 && stats.segments > 1;
     s->disk.log_is_held = replica->held_index != UINT64_MAX;
     s->tight = stats.no_space || vxc_space_is_tight(&s->disk);
-    s->recycle_max = vxc_space_recycle_max(&s->disk);
-    vxc_store_set_claimed(replica->options.store, vxc_space_claimed(&s->disk));
-    s->trims_early = trims_early(replica, &stats);
+    s->recycle_max = vxc_space_recycled_log_bytes_max(&s->disk);
+    vxc_store_set_keep_free_bytes(replica->options.store, vxc_space_reserved_free_bytes(&s->disk));
+    s->trims_early = should_trim_log_early(replica, &stats);
     s->ample = has_ample_space(replica);
-    replica->write_behind.disk_commit_bytes = vxc_space_commit_bytes(&s->disk);
+    replica->write_behind.disk_commit_bytes = vxc_space_commit_bytes_max(&s->disk);
     if (now_ms >= s->refused_ms + LARGE_REFUSAL_MS) {
         s->refused_size = vxc_min_u64(s->refused_size, ORDINARY_WRITE_BYTES);
     }
     s->refused_size = vxc_replica_disk_is_full(replica) ? s->refused_size : 0;
-    track_shrinkage(replica, now_ms);
+    track_state_shrinkage(replica, now_ms);
 }
 
-const struct vxc_space *vxc_replica_space_if_scarce(struct vxc_replica *replica,
-                                                    struct vxc_space_backlog *backlog)
+const struct vxc_space *vxc_replica_disk_space_if_low(struct vxc_replica *replica,
+                                                      struct vxc_space_backlog *backlog)
 {
     const struct vxc_replica_space *s = &replica->space;
 
     if (s->measured_index != replica->write_behind.committed.index) {
-        measure(replica, vxc_replica_now_ms(replica)); /* the backlog has moved into the file */
+        measure_disk_space(replica,
+                           vxc_replica_now_ms(replica)); /* the backlog has moved into the file */
     }
     if (!s->known || s->ample) {
         return NULL;
     }
-    *backlog = backlog_of(replica);
+    *backlog = measure_uncommitted_writes(replica);
     return &s->disk;
 }
 
 uint64_t vxc_replica_state_bytes(const struct vxc_replica *replica)
 {
-    const struct vxc_space_backlog backlog = backlog_of(replica);
+    const struct vxc_space_backlog backlog = measure_uncommitted_writes(replica);
 
     return vxc_space_state_bytes(&replica->space.disk, &backlog);
 }
@@ -197,21 +201,22 @@ bool vxc_replica_is_low_on_space(const struct vxc_replica *replica)
 }
 
 /* A follower has no waiting writes, so it checks whether it would soon decline entries. */
-bool vxc_replica_needs_held_space(const struct vxc_replica *replica)
+bool vxc_replica_must_free_snapshot_space(const struct vxc_replica *replica)
 {
     const struct vxc_space_backlog none = {0};
 
-    return vxc_replica_is_stalled(replica, VXC_WAIT_SNAPSHOT) ||
+    return vxc_replica_has_write_waiting_for(replica, VXC_WAIT_SNAPSHOT) ||
            (replica->space.known &&
             vxc_space_check(&replica->space.disk, &none, 0) == VXC_SPACE_HELD);
 }
 
-bool vxc_replica_needs_pinned_pages(const struct vxc_replica *replica)
+bool vxc_replica_must_abort_snapshots(const struct vxc_replica *replica)
 {
-    return vxc_space_pinned(&replica->space.disk) != 0 && vxc_replica_needs_held_space(replica);
+    return vxc_space_snapshot_pinned_bytes(&replica->space.disk) != 0 &&
+           vxc_replica_must_free_snapshot_space(replica);
 }
 
-void vxc_replica_record_refusal(struct vxc_replica *replica, uint64_t size)
+void vxc_replica_record_disk_full_refusal(struct vxc_replica *replica, uint64_t size)
 {
     replica->space.refused_size = size;
     replica->space.refused_ms = vxc_replica_now_ms(replica);
@@ -225,7 +230,7 @@ bool vxc_replica_disk_is_full(const struct vxc_replica *replica)
 
 /* ---- the other members ---- */
 
-static void report_to_primary(struct vxc_replica *replica, uint64_t now_ms)
+static void report_full_disk_to_primary(struct vxc_replica *replica, uint64_t now_ms)
 {
     struct vxc_replica_space *s = &replica->space;
 
@@ -275,13 +280,13 @@ uint64_t vxc_replica_watch_space(struct vxc_replica *replica, uint64_t now_ms)
 
     if (now_ms - s->measured_ms >= MEASURE_MS ||
         s->measured_index != replica->write_behind.committed.index) {
-        measure(replica, now_ms);
-        grow_with_use(replica);
+        measure_disk_space(replica, now_ms);
+        grow_storage_if_needed(replica);
         if (replica->role == VXC_ENGINE_LEADER) {
             note_caught_up_followers(replica, now_ms);
             offer_snapshot_if_shrunk(replica, now_ms);
         } else {
-            report_to_primary(replica, now_ms);
+            report_full_disk_to_primary(replica, now_ms);
         }
     }
     replica->write_behind.syncs_always = s->trims_early;
@@ -291,7 +296,7 @@ uint64_t vxc_replica_watch_space(struct vxc_replica *replica, uint64_t now_ms)
     return s->tight ? VXC_PEER_LACK_MS / 4 : UINT64_MAX;
 }
 
-bool vxc_replica_follower_needs(const struct vxc_replica *replica, uint64_t index)
+bool vxc_replica_follower_needs_entry(const struct vxc_replica *replica, uint64_t index)
 {
     const uint64_t now_ms = vxc_replica_now_ms(replica);
 
@@ -310,7 +315,7 @@ bool vxc_replica_follower_needs(const struct vxc_replica *replica, uint64_t inde
 
 /* ---- the primary ---- */
 
-bool vxc_replica_entry_fills_commit(const struct vxc_replica *replica)
+bool vxc_replica_open_entry_at_disk_limit(const struct vxc_replica *replica)
 {
     return replica->proposals.open_ops * replica->write_behind.page_size >=
            replica->write_behind.disk_commit_bytes;
@@ -318,7 +323,7 @@ bool vxc_replica_entry_fills_commit(const struct vxc_replica *replica)
 
 /* ---- a follower ---- */
 
-static bool entry_grows(const struct vxc_engine_entry *entry)
+static bool entry_grows_state(const struct vxc_engine_entry *entry)
 {
     struct vxc_entry_head head;
     struct vxc_command command;
@@ -330,7 +335,7 @@ static bool entry_grows(const struct vxc_engine_entry *entry)
     }
     for (uint32_t i = 0; i < head.count && vxc_entry_next(&rest, &bytes) == 0; i++) {
         if (vxc_command_decode(bytes, &command) == 0 &&
-            vxc_write_class_grows(vxc_write_class_of(&command))) {
+            vxc_write_class_grows_state(vxc_write_class_of(&command))) {
             return true;
         }
     }
@@ -338,10 +343,10 @@ static bool entry_grows(const struct vxc_engine_entry *entry)
 }
 
 /* Returns the entry count if all fit. */
-static uint32_t first_without_space(const struct vxc_replica *replica,
-                                    const struct vxc_engine_message *message)
+static uint32_t first_entry_without_space(const struct vxc_replica *replica,
+                                          const struct vxc_engine_message *message)
 {
-    const struct vxc_space_backlog backlog = backlog_of(replica);
+    const struct vxc_space_backlog backlog = measure_uncommitted_writes(replica);
     const uint64_t last_index = vxc_log_last_index(replica->options.log);
     uint64_t size = 0;
 
@@ -351,14 +356,15 @@ static uint32_t first_without_space(const struct vxc_replica *replica,
         size += entry->payload.size;
         if (message->append.prev_index + 1 + i > last_index &&
             !vxc_space_follower_can_store(&replica->space.disk, &backlog, size) &&
-            entry_grows(entry)) {
+            entry_grows_state(entry)) {
             return i;
         }
     }
     return message->append.count;
 }
 
-void vxc_replica_limit_append(struct vxc_replica *replica, struct vxc_engine_message *message)
+void vxc_replica_trim_append_to_disk_space(struct vxc_replica *replica,
+                                           struct vxc_engine_message *message)
 {
     struct vxc_replica_space *s = &replica->space;
     const uint64_t now_ms = vxc_replica_now_ms(replica);
@@ -368,7 +374,7 @@ void vxc_replica_limit_append(struct vxc_replica *replica, struct vxc_engine_mes
     if (!s->known || message->append.prev_index > vxc_log_last_index(replica->options.log)) {
         return;
     }
-    count = first_without_space(replica, message);
+    count = first_entry_without_space(replica, message);
     if (count == message->append.count) {
         return;
     }
@@ -385,7 +391,7 @@ void vxc_replica_limit_append(struct vxc_replica *replica, struct vxc_engine_mes
         }
     } else if (now_ms - s->declined_ms >= QUORUM_WAIT_MS &&
                is_full_for_write(replica, message->append.entries[count].payload.size)) {
-        vxc_replica_record_refusal(replica, message->append.entries[count].payload.size);
+        vxc_replica_record_disk_full_refusal(replica, message->append.entries[count].payload.size);
         vxc_replica_send_shortage(replica, message->peer, VXC_ENOSPC);
     }
     vxc_write_behind_request_commit(&replica->write_behind, replica->applied_index);

@@ -32,15 +32,15 @@ static struct vxc_clock_reading read_clocks(const struct vxc_replica *replica)
 /* ---- the time record ---- */
 
 /* With `wait`, the new record is stored on return. Otherwise the next turn may have to retry. */
-static void store_record(struct vxc_replica *replica, bool wait)
+static void store_time_record(struct vxc_replica *replica, bool wait)
 {
     const struct vxc_time_options *options = &replica->options.time;
     struct vxc_replica_time *time = &replica->time;
     struct vxc_time_record record = {0};
 
-    if (time->stamp.boot_ns != VXC_STAMP_STOPPED) {
+    if (time->stamp.boot_ns != VXC_TIME_ANCHOR_STOPPED) {
         record.reading = read_clocks(replica);
-        record.time_ms = vxc_stamp_at(&time->stamp, record.reading.boot_ns);
+        record.time_ms = vxc_time_anchor_cluster_ms(&time->stamp, record.reading.boot_ns);
         record.entry = time->last_entry;
         record.primary_term = time->primary_term;
         record.preceding = time->preceding;
@@ -54,26 +54,27 @@ static void store_record(struct vxc_replica *replica, bool wait)
 
 void vxc_replica_store_time_record(struct vxc_replica *replica)
 {
-    store_record(replica, true);
+    store_time_record(replica, true);
 }
 
 /* Also checks whether the last write has completed. */
-static void refresh_record(struct vxc_replica *replica, const struct vxc_clock_reading *now)
+static void rewrite_time_record_if_due(struct vxc_replica *replica,
+                                       const struct vxc_clock_reading *now)
 {
     const struct vxc_time_options *options = &replica->options.time;
     struct vxc_replica_time *time = &replica->time;
 
-    if (time->stamp.boot_ns != VXC_STAMP_STOPPED &&
-        vxc_time_record_is_due(&time->record, &time->last_entry, now)) {
-        store_record(replica, false);
+    if (time->stamp.boot_ns != VXC_TIME_ANCHOR_STOPPED &&
+        vxc_time_record_needs_refresh(&time->record, &time->last_entry, now)) {
+        store_time_record(replica, false);
     }
     time->is_storing = time->is_storing && options->is_storing(options->data);
 }
 
-static bool stored_record_applies(const struct vxc_replica_time *time)
+static bool is_stored_time_record_valid(const struct vxc_replica_time *time)
 {
-    return vxc_time_record_applies(time->is_storing ? &time->previous_record : &time->record,
-                                   &time->last_entry);
+    return vxc_time_record_is_valid_for(time->is_storing ? &time->previous_record : &time->record,
+                                        &time->last_entry);
 }
 
 bool vxc_replica_awaits_time_record(struct vxc_replica *replica)
@@ -81,13 +82,13 @@ bool vxc_replica_awaits_time_record(struct vxc_replica *replica)
     const struct vxc_replica_time *time = &replica->time;
     struct vxc_clock_reading now;
 
-    if (time->stamp.boot_ns == VXC_STAMP_STOPPED || stored_record_applies(time) ||
+    if (time->stamp.boot_ns == VXC_TIME_ANCHOR_STOPPED || is_stored_time_record_valid(time) ||
         VXC_PLANTED(time_entry_precedes_record)) {
         return false;
     }
     now = read_clocks(replica);
-    refresh_record(replica, &now);
-    return !stored_record_applies(time);
+    rewrite_time_record_if_due(replica, &now);
+    return !is_stored_time_record_valid(time);
 }
 
 /* The last command entry, or the log's last entry if all command entries are compacted. */
@@ -156,13 +157,13 @@ int vxc_replica_resume_time(struct vxc_replica *replica, struct vxc_error *err)
         return rv;
     }
     now = read_clocks(replica);
-    time->stamp.time_ms = vxc_time_record_resume(&options->record, &time->last_entry, &now,
-                                                 options->trust_wall_clock);
+    time->stamp.time_ms = vxc_time_record_resumed_time_ms(&options->record, &time->last_entry, &now,
+                                                          options->trust_wall_clock);
     /* In a new or restored cluster, time stays stopped until there is a primary, so that no TTL
      * runs out. */
-    time->stamp.boot_ns = is_new ? VXC_STAMP_STOPPED : boot_ns(replica);
+    time->stamp.boot_ns = is_new ? VXC_TIME_ANCHOR_STOPPED : boot_ns(replica);
     time->checked_ns = now.boot_ns;
-    store_record(replica, true);
+    store_time_record(replica, true);
     return 0;
 }
 
@@ -183,12 +184,13 @@ void vxc_replica_set_time_from_entry(struct vxc_replica *replica, uint64_t index
         time->preceding = last_command(replica->options.log);
     }
     time->last_entry = (struct vxc_stamped_entry){index, term, head.stamp_ms, false};
-    time->stamp = (struct vxc_stamp){head.stamp_ms, boot_ns(replica)};
+    time->stamp = (struct vxc_time_anchor){head.stamp_ms, boot_ns(replica)};
     time->primary_term = 0;
-    if ((vxc_time_record_forbids(&time->record, &time->last_entry, time->stamp.boot_ns) ||
-         vxc_time_record_forbids(&time->previous_record, &time->last_entry, time->stamp.boot_ns)) &&
+    if ((vxc_time_record_conflicts_with(&time->record, &time->last_entry, time->stamp.boot_ns) ||
+         vxc_time_record_conflicts_with(&time->previous_record, &time->last_entry,
+                                        time->stamp.boot_ns)) &&
         !VXC_PLANTED(time_record_outlives_late_entry)) {
-        store_record(replica, true);
+        store_time_record(replica, true);
     }
 }
 
@@ -197,27 +199,28 @@ uint64_t vxc_replica_take_stamp(struct vxc_replica *replica)
     struct vxc_replica_time *time = &replica->time;
     const uint64_t now_ns = boot_ns(replica);
 
-    if (time->stamp.boot_ns == VXC_STAMP_STOPPED) {
+    if (time->stamp.boot_ns == VXC_TIME_ANCHOR_STOPPED) {
         time->stamp.boot_ns = now_ns;
     }
-    time->stamped_ms = vxc_stamp_at(&time->stamp, now_ns);
+    time->stamped_ms = vxc_time_anchor_cluster_ms(&time->stamp, now_ns);
     return time->stamped_ms;
 }
 
-void vxc_replica_begin_primary_time(struct vxc_replica *replica, uint64_t term)
+void vxc_replica_start_time_as_primary(struct vxc_replica *replica, uint64_t term)
 {
     struct vxc_replica_time *time = &replica->time;
 
     time->term_began_ms = time->overdue_ms = vxc_replica_take_stamp(replica);
     time->primary_term = term;
     time->preceding = last_command(replica->options.log);
-    store_record(replica, true);
+    store_time_record(replica, true);
 }
 
-static void detect_pause(struct vxc_replica_time *time, uint64_t now_ns)
+static void detect_process_pause(struct vxc_replica_time *time, uint64_t now_ns)
 {
-    if (vxc_loop_gap_pause(time->checked_ns, now_ns, (uint64_t)VXC_PAUSE_MS_MIN * 1000000) != 0) {
-        time->overdue_ms = vxc_stamp_at(&time->stamp, now_ns);
+    if (vxc_loop_gap_if_over_limit(time->checked_ns, now_ns,
+                                   (uint64_t)VXC_PAUSE_MS_MIN * 1000000) != 0) {
+        time->overdue_ms = vxc_time_anchor_cluster_ms(&time->stamp, now_ns);
     }
     time->checked_ns = now_ns;
 }
@@ -226,23 +229,23 @@ void vxc_replica_update_time(struct vxc_replica *replica)
 {
     const struct vxc_clock_reading now = read_clocks(replica);
 
-    detect_pause(&replica->time, now.boot_ns);
-    refresh_record(replica, &now);
+    detect_process_pause(&replica->time, now.boot_ns);
+    rewrite_time_record_if_due(replica, &now);
 }
 
 /* ---- expiry ---- */
 
-bool vxc_replica_has_overdue(struct vxc_replica *replica)
+bool vxc_replica_has_overdue_expiries(struct vxc_replica *replica)
 {
     if (vxc_fsm_next_deadline_ms(replica->options.fsm) == UINT64_MAX) {
         return false;
     }
     /* a read can arrive here before the turn checks for a pause */
-    detect_pause(&replica->time, boot_ns(replica));
-    return vxc_fsm_is_overdue(replica->options.fsm, replica->time.overdue_ms);
+    detect_process_pause(&replica->time, boot_ns(replica));
+    return vxc_fsm_has_overdue_deadline(replica->options.fsm, replica->time.overdue_ms);
 }
 
-static bool cannot_store(const struct vxc_replica *replica)
+static bool cannot_store_entries(const struct vxc_replica *replica)
 {
     return vxc_replica_log_is_blocked(replica) ||
            replica->admission.quorum >= VXC_SHORTAGE_MEMORY || replica->disk.hangs;
@@ -250,23 +253,23 @@ static bool cannot_store(const struct vxc_replica *replica)
 
 bool vxc_replica_can_make_progress(const struct vxc_replica *replica)
 {
-    return replica->ready && !cannot_store(replica);
+    return replica->ready && !cannot_store_entries(replica);
 }
 
-uint64_t vxc_replica_overdue_ms(const struct vxc_replica *replica)
+uint64_t vxc_replica_expiry_cutoff_ms(const struct vxc_replica *replica)
 {
     return replica->time.overdue_ms;
 }
 
 bool vxc_replica_expire_overdue(struct vxc_replica *replica)
 {
-    if (!vxc_replica_has_overdue(replica)) {
+    if (!vxc_replica_has_overdue_expiries(replica)) {
         return false;
     }
     vxc_replica_submit_tick(replica);
     /* A node that cannot log the expiry must still start, and serve reads and deletes. */
     if ((replica->proposals.open_count == 0 && vxc_proposals_in_flight(&replica->proposals) == 0) ||
-        cannot_store(replica)) {
+        cannot_store_entries(replica)) {
         replica->time.overdue_ms = 0;
         return false;
     }
@@ -282,7 +285,7 @@ static uint64_t next_tick_ms(const struct vxc_replica_time *time)
                        vxc_max_u64(VXC_TICK_MS_MIN, time->stamped_ms - time->term_began_ms));
 }
 
-uint64_t vxc_replica_tick(struct vxc_replica *replica)
+uint64_t vxc_replica_log_time_if_due(struct vxc_replica *replica)
 {
     uint64_t due_ms = vxc_fsm_next_deadline_ms(replica->options.fsm);
     uint64_t now_ms;
@@ -296,7 +299,7 @@ uint64_t vxc_replica_tick(struct vxc_replica *replica)
         !VXC_PLANTED(idle_time_not_logged)) {
         due_ms = vxc_min_u64(due_ms, next_tick_ms(&replica->time));
     }
-    now_ms = vxc_stamp_at(&replica->time.stamp, boot_ns(replica));
+    now_ms = vxc_time_anchor_cluster_ms(&replica->time.stamp, boot_ns(replica));
     if (due_ms > now_ms) {
         return due_ms - now_ms;
     }
@@ -310,11 +313,12 @@ void vxc_replica_save_time(struct vxc_replica *replica)
         vxc_fsm_next_deadline_ms(replica->options.fsm) != UINT64_MAX) {
         vxc_replica_submit_tick(replica);
     }
-    store_record(replica, true);
+    store_time_record(replica, true);
 }
 
 uint64_t vxc_replica_time_ms(const struct vxc_replica *replica)
 {
-    return vxc_replica_is_primary(replica) ? vxc_stamp_at(&replica->time.stamp, boot_ns(replica))
-                                           : vxc_fsm_stamp_ms(replica->options.fsm);
+    return vxc_replica_is_primary(replica)
+               ? vxc_time_anchor_cluster_ms(&replica->time.stamp, boot_ns(replica))
+               : vxc_fsm_stamp_ms(replica->options.fsm);
 }

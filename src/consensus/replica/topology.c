@@ -11,7 +11,8 @@ enum {
     RETRY_MS = 1000,    /* between attempts of a proposal, which can fail for lack of disk space */
 };
 
-static void collect_members(const struct vxc_replica *replica, struct vxc_placement *placement)
+static void collect_members(const struct vxc_replica *replica,
+                            struct vxc_placement_members *placement)
 {
     const struct vxc_replica_options *o = &replica->options;
     struct vxc_configuration newest;
@@ -24,7 +25,8 @@ static void collect_members(const struct vxc_replica *replica, struct vxc_placem
 
         *m = (struct vxc_placed_member){.id = id,
                                         .is_voter = newest.members[i].role == VXC_MEMBER_VOTER,
-                                        .is_up = id == o->node_id || vxc_replica_is_up(replica, id),
+                                        .is_up = id == o->node_id ||
+                                                 vxc_replica_member_is_up(replica, id),
                                         .site = vxc_fsm_member_site(o->fsm, id)};
         if (o->get_member_options != NULL) {
             o->get_member_options(o->data, id, &m->site, &m->expect);
@@ -34,7 +36,7 @@ static void collect_members(const struct vxc_replica *replica, struct vxc_placem
 
 /* Gathers the members, and updates the intended topology unless a membership change is pending. */
 static struct vxc_intended_topology *reconcile(struct vxc_replica *replica,
-                                               struct vxc_placement *placement)
+                                               struct vxc_placement_members *placement)
 {
     struct vxc_replica_topology *t = &replica->topology;
 
@@ -43,7 +45,7 @@ static struct vxc_intended_topology *reconcile(struct vxc_replica *replica,
             .term = replica->term, .intended = *vxc_fsm_intended_topology(replica->options.fsm)};
     }
     collect_members(replica, placement);
-    if (replica->change.index == 0 && vxc_engine_pending_configuration(replica->engine) == 0) {
+    if (replica->change.index == 0 && vxc_engine_pending_config_index(replica->engine) == 0) {
         if (VXC_PLANTED(topology_from_present_voters)) {
             t->intended.site_count = 0;
         }
@@ -57,7 +59,7 @@ int vxc_replica_write_topology(struct vxc_replica *replica, struct vxc_proposal 
     struct vxc_replica_topology *t = &replica->topology;
     struct vxc_command set = {.op = VXC_OP_TOPOLOGY_SET};
     struct vxc_buffer value = {0};
-    int rv = vxc_intended_encode(&t->intended, &value);
+    int rv = vxc_intended_topology_encode(&t->intended, &value);
 
     set.value = vxc_buffer_slice(&value);
     rv = rv != 0 ? rv : vxc_replica_propose(replica, &set, proposal);
@@ -77,14 +79,14 @@ static void write_if_changed(struct vxc_replica *replica)
                            t->intended.switchover_target[0] == '\0';
 
     if (vxc_fsm_format(replica->options.fsm) >= VXC_FORMAT_TOPOLOGY && !is_single &&
-        !vxc_intended_equal(&t->intended, is_in_flight ? &t->proposed : stored)) {
+        !vxc_intended_topology_equal(&t->intended, is_in_flight ? &t->proposed : stored)) {
         (void)vxc_replica_write_topology(replica, NULL); /* a failure is retried after RETRY_MS */
     }
 }
 
 void vxc_replica_reconcile_topology(struct vxc_replica *replica, uint64_t now_ms)
 {
-    struct vxc_placement placement;
+    struct vxc_placement_members placement;
 
     if (replica->ready && !replica->stopping &&
         (replica->topology.term != replica->term || now_ms >= replica->topology.due_ms)) {
@@ -98,16 +100,16 @@ void vxc_replica_record_topology_change(struct vxc_replica *replica,
                                         enum vxc_membership_change change, uint64_t id,
                                         const char *target)
 {
-    struct vxc_placement placement;
+    struct vxc_placement_members placement;
     struct vxc_intended_topology *intended = reconcile(replica, &placement);
 
-    vxc_placement_change(&placement, change, id, target, intended);
+    vxc_placement_apply_member_change(&placement, change, id, target, intended);
     write_if_changed(replica);
 }
 
-bool vxc_replica_has_vacancy(struct vxc_replica *replica, uint64_t id)
+bool vxc_replica_has_voter_vacancy_for(struct vxc_replica *replica, uint64_t id)
 {
-    struct vxc_placement placement;
+    struct vxc_placement_members placement;
 
     return replica->ready &&
            vxc_placement_has_vacancy(&placement, reconcile(replica, &placement), id);

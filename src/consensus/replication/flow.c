@@ -4,20 +4,20 @@
 
 #include <string.h>
 
-void vxc_flow_init(struct vxc_flow *flow, uint64_t bytes_max)
+void vxc_flow_init(struct vxc_flow_control *flow, uint64_t bytes_max)
 {
     memset(flow, 0, sizeof *flow);
     flow->bytes_max = bytes_max;
 }
 
-void vxc_flow_clear(struct vxc_flow *flow)
+void vxc_flow_clear(struct vxc_flow_control *flow)
 {
     flow->last_index = 0;
     flow->bytes = 0;
     flow->count = 0;
 }
 
-bool vxc_flow_is_open(struct vxc_flow *flow, uint64_t term)
+bool vxc_flow_can_send(struct vxc_flow_control *flow, uint64_t term)
 {
     if (flow->term != term) {
         vxc_flow_clear(flow);
@@ -26,7 +26,7 @@ bool vxc_flow_is_open(struct vxc_flow *flow, uint64_t term)
     return flow->bytes < flow->bytes_max;
 }
 
-void vxc_flow_on_sent(struct vxc_flow *flow, uint64_t last_index, uint64_t bytes)
+void vxc_flow_on_sent(struct vxc_flow_control *flow, uint64_t last_index, uint64_t bytes)
 {
     uint32_t last = (flow->head + flow->count + VXC_FLOW_PARTS_MAX - 1) % VXC_FLOW_PARTS_MAX;
 
@@ -48,7 +48,7 @@ void vxc_flow_on_sent(struct vxc_flow *flow, uint64_t last_index, uint64_t bytes
     flow->bytes += bytes;
 }
 
-void vxc_flow_on_stored(struct vxc_flow *flow, uint64_t index)
+void vxc_flow_on_stored(struct vxc_flow_control *flow, uint64_t index)
 {
     while (flow->count > 0 && flow->parts[flow->head].last_index <= index) {
         flow->bytes -= flow->parts[flow->head].bytes;
@@ -57,14 +57,14 @@ void vxc_flow_on_stored(struct vxc_flow *flow, uint64_t index)
     }
 }
 
-bool vxc_flow_is_stalled(const struct vxc_flow *flow, uint64_t term, uint64_t index)
+bool vxc_flow_awaits_lost_entry(const struct vxc_flow_control *flow, uint64_t term, uint64_t index)
 {
     return flow->stall.term == term && flow->stall.index == index;
 }
 
-void vxc_flow_stall(struct vxc_flow *flow, uint64_t term, uint64_t index)
+void vxc_flow_on_entries_lost(struct vxc_flow_control *flow, uint64_t term, uint64_t index)
 {
-    if (!vxc_flow_is_stalled(flow, term, index)) {
+    if (!vxc_flow_awaits_lost_entry(flow, term, index)) {
         flow->stall.term = term;
         flow->stall.index = index;
         flow->stall.retry_ms = 0;

@@ -20,7 +20,7 @@
  * bytes. */
 enum { VXC_FLOW_PARTS_MAX = 64 };
 
-struct vxc_flow {
+struct vxc_flow_control {
     uint64_t bytes_max;
     uint64_t term;       /* the term of all sends in flight */
     uint64_t last_index; /* the highest entry sent since the last clear */
@@ -36,24 +36,24 @@ struct vxc_flow {
     } stall;
 };
 
-void vxc_flow_init(struct vxc_flow *flow, uint64_t bytes_max);
+void vxc_flow_init(struct vxc_flow_control *flow, uint64_t bytes_max);
 
 /* Forgets everything in flight. */
-void vxc_flow_clear(struct vxc_flow *flow);
+void vxc_flow_clear(struct vxc_flow_control *flow);
 
 /* Whether entries may be sent. Sends of another term are forgotten, because their entries may have
  * been truncated. */
-bool vxc_flow_is_open(struct vxc_flow *flow, uint64_t term);
+bool vxc_flow_can_send(struct vxc_flow_control *flow, uint64_t term);
 
 /* Records a send of entries up to last_index. Requires vxc_flow_can_send(). */
-void vxc_flow_on_sent(struct vxc_flow *flow, uint64_t last_index, uint64_t bytes);
+void vxc_flow_on_sent(struct vxc_flow_control *flow, uint64_t last_index, uint64_t bytes);
 
 /* The peer has stored the log up to `index`. */
-void vxc_flow_on_stored(struct vxc_flow *flow, uint64_t index);
+void vxc_flow_on_stored(struct vxc_flow_control *flow, uint64_t index);
 
 /* The peer has stored the log up to `index`, and has lost the entries that were sent after it. */
-void vxc_flow_stall(struct vxc_flow *flow, uint64_t term, uint64_t index);
+void vxc_flow_on_entries_lost(struct vxc_flow_control *flow, uint64_t term, uint64_t index);
 /* Whether the peer, whose log is stored up to `index`, still lacks the first entry that it lost. */
-bool vxc_flow_is_stalled(const struct vxc_flow *flow, uint64_t term, uint64_t index);
+bool vxc_flow_awaits_lost_entry(const struct vxc_flow_control *flow, uint64_t term, uint64_t index);
 
 #endif

@@ -7,7 +7,7 @@ static struct vxc_peer_message *message_at(struct vxc_outbox *outbox, uint32_t p
     return &outbox->messages[(outbox->head + position) % VXC_OUTBOX_MESSAGES_MAX];
 }
 
-bool vxc_outbox_is_range(const struct vxc_peer_message *message)
+bool vxc_outbox_is_unfilled_append(const struct vxc_peer_message *message)
 {
     return message->type == VXC_PEER_ENGINE && message->engine.type == VXC_ENGINE_APPEND &&
            message->engine.append.count > 0;
@@ -52,7 +52,7 @@ void vxc_outbox_push(struct vxc_outbox *outbox, const struct vxc_peer_message *m
         return;
     }
     while (message->type != VXC_PEER_ENGINE && position > 0 &&
-           vxc_outbox_is_range(message_at(outbox, position - 1))) {
+           vxc_outbox_is_unfilled_append(message_at(outbox, position - 1))) {
         *message_at(outbox, position) = *message_at(outbox, position - 1);
         position--;
     }
@@ -60,7 +60,7 @@ void vxc_outbox_push(struct vxc_outbox *outbox, const struct vxc_peer_message *m
     outbox->count++;
 }
 
-bool vxc_outbox_can_wait(struct vxc_outbox *outbox)
+bool vxc_outbox_can_delay_for_batching(struct vxc_outbox *outbox)
 {
     for (uint32_t i = 0; i < outbox->count; i++) {
         const struct vxc_peer_message *m = message_at(outbox, i);

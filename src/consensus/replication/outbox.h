@@ -20,13 +20,13 @@ struct vxc_outbox {
     uint32_t head, count;
 };
 
-bool vxc_outbox_is_range(const struct vxc_peer_message *message);
+bool vxc_outbox_is_unfilled_append(const struct vxc_peer_message *message);
 
 /* Copies the message, but not the data of its slices, which must stay valid. */
 void vxc_outbox_push(struct vxc_outbox *outbox, const struct vxc_peer_message *message);
 
 /* Whether the outbox has only appends and successful results, which may wait for a batch. */
-bool vxc_outbox_can_wait(struct vxc_outbox *outbox);
+bool vxc_outbox_can_delay_for_batching(struct vxc_outbox *outbox);
 
 /* The oldest message, which may be changed in place; NULL when there is none. */
 struct vxc_peer_message *vxc_outbox_first(struct vxc_outbox *outbox);

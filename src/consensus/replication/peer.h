@@ -19,8 +19,9 @@ enum vxc_peer_message_type {
     VXC_PEER_DISK_FULL = 6,    /* the sender's disk has space left only for deletes */
     VXC_PEER_LAG = 7,          /* see replica/sites/lag.c */
     VXC_PEER_LAG_RESULT = 8,
-    VXC_PEER_SURVEY = 9, /* requests a member's state before a failover; peer_survey on the wire */
-    VXC_PEER_SURVEY_RESULT = 10,
+    VXC_PEER_FAILOVER_POLL =
+        9, /* requests a member's state before a failover; peer_survey on the wire */
+    VXC_PEER_FAILOVER_POLL_RESULT = 10,
     VXC_PEER_FAILOVER = 11,
     /* requests log entries during a failover; see replica/sites/log_copy.c */
     VXC_PEER_LOG_WANT = 12,
@@ -48,12 +49,12 @@ extern const struct vxc_impairment_info {
 } vxc_impairments[VXC_IMPAIRMENT_COUNT];
 
 /* docs/reference/peer-protocol.md describes these fields. UINT64_MAX means absent. */
-struct vxc_peer_lag {
+struct vxc_peer_lag_request {
     uint64_t term, nonce, asked_ms, confirmed_ms;
     uint32_t round_trip_ms;
 };
 
-struct vxc_peer_report {
+struct vxc_peer_health_report {
     uint64_t term, headroom_bytes;
     uint32_t log_ms, apply_ms, commit_ms, stranded;
     enum vxc_impairment impairment, resigned_for;
@@ -65,20 +66,20 @@ struct vxc_peer_lag_result {
     uint32_t held_ms;
 };
 
-struct vxc_peer_survey {
+struct vxc_peer_failover_poll {
     uint64_t attempt, promise_term;
     bool dry_run;
 };
 
 enum {
-    VXC_SURVEY_PROMISED = 1,
-    VXC_SURVEY_CANNOT_STORE = 2,
-    VXC_SURVEY_CONFIGURED = 4,
-    VXC_SURVEY_OTHER_VOTERS = 8,
-    VXC_SURVEY_SENDS_LOG = 16,
+    VXC_POLLED_PROMISED = 1,
+    VXC_POLLED_CANNOT_STORE = 2,
+    VXC_POLLED_CONFIGURED = 4,
+    VXC_POLLED_OTHER_VOTERS = 8,
+    VXC_POLLED_SENDS_LOG = 16,
 };
 
-struct vxc_peer_survey_result {
+struct vxc_peer_failover_poll_result {
     uint64_t attempt, term, coordinator, last_index, last_term, lag_ms, silent_ms;
     uint32_t site_members, flags;
 };
@@ -111,11 +112,11 @@ struct vxc_peer_message {
         struct {
             uint64_t prev_index;
         } log_want;
-        struct vxc_peer_report report;
-        struct vxc_peer_lag lag;
+        struct vxc_peer_health_report report;
+        struct vxc_peer_lag_request lag;
         struct vxc_peer_lag_result lag_result;
-        struct vxc_peer_survey survey;
-        struct vxc_peer_survey_result survey_result;
+        struct vxc_peer_failover_poll failover_poll;
+        struct vxc_peer_failover_poll_result failover_poll_result;
         struct vxc_peer_failover failover;
     };
 };

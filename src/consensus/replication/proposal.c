@@ -62,14 +62,15 @@ static uint64_t operation_count(const struct vxc_command *command)
                : 1 + vxc_max_u64(list_count(command->value), list_count(command->expect));
 }
 
-static uint64_t open_bytes(const struct vxc_proposals *proposals)
+static uint64_t open_entry_bytes(const struct vxc_proposals *proposals)
 {
     return proposals->open.size + (uint64_t)proposals->open_count * VXC_PROPOSAL_OVERHEAD;
 }
 
 uint64_t vxc_proposals_bytes(const struct vxc_proposals *proposals)
 {
-    return proposals->submitted_bytes + (proposals->open_count == 0 ? 0 : open_bytes(proposals));
+    return proposals->submitted_bytes +
+           (proposals->open_count == 0 ? 0 : open_entry_bytes(proposals));
 }
 
 bool vxc_proposals_would_overflow(const struct vxc_proposals *proposals,
@@ -110,7 +111,7 @@ bool vxc_proposals_can_submit(const struct vxc_proposals *proposals)
     return vxc_proposals_in_flight(proposals) < VXC_PROPOSAL_ENTRIES_MAX;
 }
 
-struct vxc_slice vxc_proposals_close(struct vxc_proposals *proposals, uint64_t stamp_ms)
+struct vxc_slice vxc_proposals_close_entry(struct vxc_proposals *proposals, uint64_t stamp_ms)
 {
     vxc_check(vxc_proposals_can_submit(proposals));
     vxc_entry_finish(&proposals->open, stamp_ms, proposals->open_count);
@@ -122,8 +123,9 @@ static void begin_open_entry(struct vxc_proposals *proposals)
     if (proposals->open.capacity > OPEN_CAPACITY_MAX) {
         vxc_buffer_free(&proposals->open);
     }
-    vxc_need_memory(vxc_entry_begin(&proposals->open) == 0,
-                    "the next Raft log entry"); /* allocates only the 14-byte entry header */
+    vxc_exit_unless_allocated(
+        vxc_entry_begin(&proposals->open) == 0,
+        "the next Raft log entry"); /* allocates only the 14-byte entry header */
     proposals->open_count = 0;
     proposals->open_ops = 0;
 }
@@ -131,7 +133,7 @@ static void begin_open_entry(struct vxc_proposals *proposals)
 void vxc_proposals_on_submitted(struct vxc_proposals *proposals, uint64_t index, uint64_t term)
 {
     uint64_t slot = proposals->entries_tail & ENTRIES_MASK;
-    uint64_t bytes = open_bytes(proposals);
+    uint64_t bytes = open_entry_bytes(proposals);
 
     proposals->entries[slot].index = index;
     proposals->entries[slot].term = term;
@@ -144,7 +146,8 @@ void vxc_proposals_on_submitted(struct vxc_proposals *proposals, uint64_t index,
     begin_open_entry(proposals);
 }
 
-bool vxc_proposals_is_oldest(const struct vxc_proposals *proposals, uint64_t index, uint64_t term)
+bool vxc_proposals_is_oldest_entry(const struct vxc_proposals *proposals, uint64_t index,
+                                   uint64_t term)
 {
     uint64_t slot = proposals->entries_head & ENTRIES_MASK;
 
@@ -181,8 +184,8 @@ void vxc_proposals_pop_applied(struct vxc_proposals *proposals)
     }
 }
 
-void vxc_proposals_fail_open(struct vxc_proposals *proposals, int open_code, void *data,
-                             vxc_proposal_fail_cb fail)
+void vxc_proposals_fail_unsubmitted(struct vxc_proposals *proposals, int open_code, void *data,
+                                    vxc_proposal_fail_cb fail)
 {
     uint64_t count = proposals->open_count;
 
@@ -211,5 +214,5 @@ void vxc_proposals_fail(struct vxc_proposals *proposals, int open_code, void *da
         }
         vxc_proposals_pop_applied(proposals);
     }
-    vxc_proposals_fail_open(proposals, open_code, data, fail);
+    vxc_proposals_fail_unsubmitted(proposals, open_code, data, fail);
 }

@@ -72,13 +72,14 @@ bool vxc_proposals_can_submit(const struct vxc_proposals *proposals);
 
 /* Finishes the open entry, which is empty for a no-op or a tick. The result is borrowed until
  * on_submitted() or add(). */
-struct vxc_slice vxc_proposals_close(struct vxc_proposals *proposals, uint64_t stamp_ms);
+struct vxc_slice vxc_proposals_close_entry(struct vxc_proposals *proposals, uint64_t stamp_ms);
 
 /* Records that the closed entry is in the log at (index, term), and begins a new open entry. */
 void vxc_proposals_on_submitted(struct vxc_proposals *proposals, uint64_t index, uint64_t term);
 
 /* Whether (index, term) is the oldest submitted entry. */
-bool vxc_proposals_is_oldest(const struct vxc_proposals *proposals, uint64_t index, uint64_t term);
+bool vxc_proposals_is_oldest_entry(const struct vxc_proposals *proposals, uint64_t index,
+                                   uint64_t term);
 /* Removes and returns the proposal for command `position` of the oldest entry; NULL if it has
  * none. */
 struct vxc_proposal *vxc_proposals_take_waiter(struct vxc_proposals *proposals, uint32_t position);
@@ -90,8 +91,8 @@ void vxc_proposals_pop_applied(struct vxc_proposals *proposals);
 typedef void (*vxc_proposal_fail_cb)(void *data, struct vxc_proposal *proposal, int code);
 void vxc_proposals_fail(struct vxc_proposals *proposals, int open_code, void *data,
                         vxc_proposal_fail_cb fail);
-void vxc_proposals_fail_open(struct vxc_proposals *proposals, int open_code, void *data,
-                             vxc_proposal_fail_cb fail);
+void vxc_proposals_fail_unsubmitted(struct vxc_proposals *proposals, int open_code, void *data,
+                                    vxc_proposal_fail_cb fail);
 
 static inline uint64_t vxc_proposals_in_flight(const struct vxc_proposals *proposals)
 {

@@ -17,18 +17,19 @@ uint64_t vxc_read_index_add_read(struct vxc_read_index *reads, uint32_t spacing_
     return reads->next_round;
 }
 
-bool vxc_read_index_is_busy(const struct vxc_read_index *reads)
+bool vxc_read_index_has_waiting_reads(const struct vxc_read_index *reads)
 {
     return reads->has_new_reads || reads->count > 0 || reads->withheld != 0;
 }
 
-bool vxc_read_index_is_overdue(const struct vxc_read_index *reads, uint64_t now_ms,
-                               uint64_t limit_ms)
+bool vxc_read_index_has_overdue_round(const struct vxc_read_index *reads, uint64_t now_ms,
+                                      uint64_t limit_ms)
 {
     return reads->count > 0 && now_ms >= reads->rounds[0].begun_ms + limit_ms;
 }
 
-uint64_t vxc_read_index_begin(struct vxc_read_index *reads, uint64_t now_ms, uint64_t retry_ms)
+uint64_t vxc_read_index_begin_round(struct vxc_read_index *reads, uint64_t now_ms,
+                                    uint64_t retry_ms)
 {
     bool overdue = reads->count > 0 && now_ms - reads->probed_ms >= retry_ms;
 
@@ -51,10 +52,10 @@ uint64_t vxc_read_index_wait_ms(const struct vxc_read_index *reads, uint64_t now
     if (reads->has_new_reads && now_ms < reads->due_ms) {
         return vxc_min_u64(reads->due_ms - now_ms, retry_ms);
     }
-    return vxc_read_index_is_busy(reads) ? retry_ms : UINT64_MAX;
+    return vxc_read_index_has_waiting_reads(reads) ? retry_ms : UINT64_MAX;
 }
 
-uint64_t vxc_read_index_reserve(struct vxc_read_index *reads)
+uint64_t vxc_read_index_reserve_round(struct vxc_read_index *reads)
 {
     /* reads already assigned this round are served when a later one is confirmed */
     return reads->next_round++;
@@ -112,9 +113,9 @@ static bool has_majority(const struct vxc_read_index *reads, uint64_t self, uint
     return confirmed > vxc_configuration_voters(configuration) / 2;
 }
 
-uint64_t vxc_read_index_collect(struct vxc_read_index *reads, uint64_t self,
-                                const struct vxc_configuration *committed,
-                                const struct vxc_configuration *newest)
+uint64_t vxc_read_index_take_confirmed_round(struct vxc_read_index *reads, uint64_t self,
+                                             const struct vxc_configuration *committed,
+                                             const struct vxc_configuration *newest)
 {
     uint64_t round = 0;
     uint32_t done = 0;
@@ -136,7 +137,7 @@ uint64_t vxc_read_index_collect(struct vxc_read_index *reads, uint64_t self,
 
 uint64_t vxc_read_index_abort(struct vxc_read_index *reads)
 {
-    uint64_t round = !vxc_read_index_is_busy(reads) ? 0 : reads->next_round;
+    uint64_t round = !vxc_read_index_has_waiting_reads(reads) ? 0 : reads->next_round;
 
     reads->next_round++; /* later reads must not share a round with the aborted ones */
     reads->has_new_reads = false;

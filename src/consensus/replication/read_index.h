@@ -45,33 +45,34 @@ uint64_t vxc_read_index_add_read(struct vxc_read_index *reads, uint32_t spacing_
 
 /* Begins a round if reads are waiting, or repeats the last one if it is unanswered after retry_ms.
  * Returns the round to probe the voters with; 0 = none. */
-uint64_t vxc_read_index_begin(struct vxc_read_index *reads, uint64_t now_ms, uint64_t retry_ms);
+uint64_t vxc_read_index_begin_round(struct vxc_read_index *reads, uint64_t now_ms,
+                                    uint64_t retry_ms);
 
-/* Returns ms until vxc_read_index_begin() is due again; UINT64_MAX if no read waits. */
+/* Returns ms until vxc_read_index_begin_round() is due again; UINT64_MAX if no read waits. */
 uint64_t vxc_read_index_wait_ms(const struct vxc_read_index *reads, uint64_t now_ms,
                                 uint64_t retry_ms);
 
 /* Reserves a round for probes other than those of reads. Any response to it was sent after this
  * call. */
-uint64_t vxc_read_index_reserve(struct vxc_read_index *reads);
+uint64_t vxc_read_index_reserve_round(struct vxc_read_index *reads);
 
 /* Records that a voter has responded to `round` with a term that is not above ours. */
 void vxc_read_index_on_response(struct vxc_read_index *reads, uint64_t id, uint64_t round);
 
 /* Returns the newest round that majorities of both configurations have confirmed since the last
  * call; 0 = none. */
-uint64_t vxc_read_index_collect(struct vxc_read_index *reads, uint64_t self,
-                                const struct vxc_configuration *committed,
-                                const struct vxc_configuration *newest);
+uint64_t vxc_read_index_take_confirmed_round(struct vxc_read_index *reads, uint64_t self,
+                                             const struct vxc_configuration *committed,
+                                             const struct vxc_configuration *newest);
 
 /* Abandons all rounds when the primary role is lost. Returns the newest round that a read may be
  * waiting for; 0 = none. */
 uint64_t vxc_read_index_abort(struct vxc_read_index *reads);
 
 /* Whether a round has been unconfirmed for at least `limit_ms`. */
-bool vxc_read_index_is_overdue(const struct vxc_read_index *reads, uint64_t now_ms,
-                               uint64_t limit_ms);
+bool vxc_read_index_has_overdue_round(const struct vxc_read_index *reads, uint64_t now_ms,
+                                      uint64_t limit_ms);
 
-bool vxc_read_index_is_busy(const struct vxc_read_index *reads);
+bool vxc_read_index_has_waiting_reads(const struct vxc_read_index *reads);
 
 #endif

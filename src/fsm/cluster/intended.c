@@ -14,7 +14,7 @@
 #include "fsm/memory.h"
 #include "fsm/state.h"
 
-uint32_t vxc_intended_find_site(const struct vxc_intended_topology *t, const char *name)
+uint32_t vxc_intended_topology_find_site(const struct vxc_intended_topology *t, const char *name)
 {
     uint32_t at = 0;
 
@@ -24,20 +24,20 @@ uint32_t vxc_intended_find_site(const struct vxc_intended_topology *t, const cha
     return at;
 }
 
-void vxc_intended_add_voter(struct vxc_intended_topology *t, const char *site)
+void vxc_intended_topology_add_voter(struct vxc_intended_topology *t, const char *site)
 {
-    const uint32_t at = vxc_intended_find_site(t, site);
+    const uint32_t at = vxc_intended_topology_find_site(t, site);
 
     if (at == t->site_count) {
-        vxc_check(at < VXC_INTENDED_MEMBERS_MAX);
+        vxc_check(at < VXC_INTENDED_TOPOLOGY_MEMBERS_MAX);
         t->sites[t->site_count++] = (struct vxc_voting_site){0};
-        vxc_site_copy(t->sites[at].name, vxc_slice_of_string(site));
+        vxc_site_name_copy(t->sites[at].name, vxc_slice_of_string(site));
     }
     t->sites[at].voters++;
 }
 
-bool vxc_intended_equal(const struct vxc_intended_topology *a,
-                        const struct vxc_intended_topology *b)
+bool vxc_intended_topology_equal(const struct vxc_intended_topology *a,
+                                 const struct vxc_intended_topology *b)
 {
     bool is_equal = a->voters == b->voters && a->site_count == b->site_count &&
                     strcmp(a->switchover_target, b->switchover_target) == 0 &&
@@ -53,7 +53,7 @@ bool vxc_intended_equal(const struct vxc_intended_topology *a,
 
 /* ---- encoding ---- */
 
-int vxc_intended_encode(const struct vxc_intended_topology *t, struct vxc_buffer *out)
+int vxc_intended_topology_encode(const struct vxc_intended_topology *t, struct vxc_buffer *out)
 {
     int rv = vxc_buffer_put_u32(out, t->voters);
 
@@ -77,19 +77,20 @@ static bool decode_topology(struct vxc_slice bytes, struct vxc_intended_topology
     *t = (struct vxc_intended_topology){0};
     t->voters = vxc_reader_u32(&reader);
     t->site_count = vxc_reader_u32(&reader);
-    if (t->voters > VXC_INTENDED_MEMBERS_MAX || t->site_count > VXC_INTENDED_MEMBERS_MAX) {
+    if (t->voters > VXC_INTENDED_TOPOLOGY_MEMBERS_MAX ||
+        t->site_count > VXC_INTENDED_TOPOLOGY_MEMBERS_MAX) {
         return false;
     }
     for (uint32_t i = 0; i < t->site_count; i++) {
-        vxc_site_copy(t->sites[i].name, vxc_reader_bytes(&reader));
+        vxc_site_name_copy(t->sites[i].name, vxc_reader_bytes(&reader));
         t->sites[i].voters = vxc_reader_u32(&reader);
-        if (t->sites[i].name[0] == '\0' || t->sites[i].voters > VXC_INTENDED_MEMBERS_MAX) {
+        if (t->sites[i].name[0] == '\0' || t->sites[i].voters > VXC_INTENDED_TOPOLOGY_MEMBERS_MAX) {
             return false;
         }
     }
-    vxc_site_copy(t->switchover_target, vxc_reader_bytes(&reader));
+    vxc_site_name_copy(t->switchover_target, vxc_reader_bytes(&reader));
     t->demoted_count = vxc_reader_u32(&reader);
-    if (t->demoted_count > VXC_INTENDED_MEMBERS_MAX) {
+    if (t->demoted_count > VXC_INTENDED_TOPOLOGY_MEMBERS_MAX) {
         return false;
     }
     for (uint32_t i = 0; i < t->demoted_count; i++) {
@@ -98,7 +99,7 @@ static bool decode_topology(struct vxc_slice bytes, struct vxc_intended_topology
     return vxc_reader_at_end(&reader);
 }
 
-int vxc_intended_describe(struct vxc_slice bytes, struct vxc_json *json)
+int vxc_intended_topology_describe(struct vxc_slice bytes, struct vxc_json *json)
 {
     struct vxc_intended_topology t;
 
@@ -123,18 +124,19 @@ int vxc_intended_describe(struct vxc_slice bytes, struct vxc_json *json)
 
 /* ---- storage ---- */
 
-int vxc_intended_create(struct vxc_fsm *fsm, struct vxc_error *err)
+int vxc_intended_topology_create(struct vxc_fsm *fsm, struct vxc_error *err)
 {
     struct vxc_slice body;
 
     fsm->intended = vxc_must_calloc(1, sizeof *fsm->intended);
-    if (vxc_table_get(fsm->table, VXC_DB_META, vxc_slice_of_string(VXC_INTENDED_KEY), &body) != 0) {
+    if (vxc_table_get(fsm->table, VXC_DB_META, vxc_slice_of_string(VXC_INTENDED_TOPOLOGY_KEY),
+                      &body) != 0) {
         return vxc_table_error(fsm->table, err);
     }
     return decode_topology(body, fsm->intended)
                ? 0
                : vxc_error_set(err, VXC_ECORRUPT,
-                               "row \"" VXC_INTENDED_KEY "\" in database meta is corrupt");
+                               "row \"" VXC_INTENDED_TOPOLOGY_KEY "\" in database meta is corrupt");
 }
 
 const struct vxc_intended_topology *vxc_fsm_intended_topology(const struct vxc_fsm *fsm)
@@ -146,18 +148,18 @@ static void store_topology(struct vxc_fsm *fsm, const struct vxc_intended_topolo
 {
     struct vxc_buffer body = {0};
 
-    if (vxc_intended_equal(fsm->intended, next)) {
+    if (vxc_intended_topology_equal(fsm->intended, next)) {
         return;
     }
     *fsm->intended = *next;
-    vxc_must(vxc_intended_encode(next, &body));
-    vxc_table_put(fsm->table, VXC_DB_META, vxc_slice_of_string(VXC_INTENDED_KEY),
+    vxc_must(vxc_intended_topology_encode(next, &body));
+    vxc_table_put(fsm->table, VXC_DB_META, vxc_slice_of_string(VXC_INTENDED_TOPOLOGY_KEY),
                   vxc_buffer_slice(&body), vxc_slice(NULL, 0));
     vxc_buffer_free(&body);
 }
 
-void vxc_intended_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
-                        struct vxc_result *result)
+void vxc_intended_topology_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
+                                 struct vxc_result *result)
 {
     struct vxc_intended_topology next;
 
@@ -169,7 +171,7 @@ void vxc_intended_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
 }
 
 /* The other voting sites may be lost permanently, so no voters stay reserved for them. */
-void vxc_intended_fail_over(struct vxc_fsm *fsm)
+void vxc_intended_topology_on_failover(struct vxc_fsm *fsm)
 {
     struct vxc_intended_topology next = *fsm->intended;
 
@@ -183,7 +185,8 @@ void vxc_intended_fail_over(struct vxc_fsm *fsm)
 
 /* Keeps the voting sites only if there are several. The voter count comes from the new member list
  * or --expect, and member ids start over. */
-void vxc_intended_restore(struct vxc_fsm *fsm, const uint64_t *voters, size_t voter_count)
+void vxc_intended_topology_on_restore(struct vxc_fsm *fsm, const uint64_t *voters,
+                                      size_t voter_count)
 {
     struct vxc_intended_topology next = {.site_count = fsm->intended->site_count};
 
@@ -195,7 +198,7 @@ void vxc_intended_restore(struct vxc_fsm *fsm, const uint64_t *voters, size_t vo
          fsm->intended->switchover_target[0] == '\0')) {
         next.site_count = 0;
         for (size_t i = 0; i < voter_count; i++) {
-            vxc_intended_add_voter(&next, vxc_fsm_member_site(fsm, voters[i]));
+            vxc_intended_topology_add_voter(&next, vxc_fsm_member_site(fsm, voters[i]));
         }
     }
     next.site_count = next.site_count > 1 ? next.site_count : 0;

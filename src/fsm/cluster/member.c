@@ -40,8 +40,8 @@ struct vxc_cluster_members {
 static void row_key_of(uint64_t id, struct vxc_row_key *key)
 {
     vxc_row_key_begin(key);
-    vxc_row_key_u8(key, TAG);
-    vxc_row_key_u64(key, id);
+    vxc_row_key_append_u8(key, TAG);
+    vxc_row_key_append_u64(key, id);
 }
 
 static void row_put(struct vxc_fsm *fsm, const struct cluster_member *member)
@@ -301,7 +301,7 @@ static void apply_forget(struct vxc_fsm *fsm, const struct vxc_command *command,
         set_address(member, vxc_slice(NULL, 0));
     }
     row_put(fsm, member);
-    vxc_site_forget(fsm, member->id);
+    vxc_sites_forget_member(fsm, member->id);
     result->found = true;
 }
 
@@ -351,7 +351,8 @@ void vxc_fsm_each_member(struct vxc_fsm *fsm,
     }
 }
 
-static int describe_sync(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json)
+static int describe_state_sync_row(struct vxc_slice key, struct vxc_slice body,
+                                   struct vxc_json *json)
 {
     if (key.size != KEY_SIZE || body.size != 8 + 8) {
         return VXC_ECORRUPT;
@@ -369,7 +370,7 @@ int vxc_cluster_describe_row(struct vxc_slice key, struct vxc_slice body, struct
     uint8_t incarnation[8];
 
     if (key.size > 0 && key.data[0] == SYNC_TAG) {
-        return describe_sync(key, body, json);
+        return describe_state_sync_row(key, body, json);
     }
     if (key.size > 0 && key.data[0] == 'l') {
         return vxc_limit_describe_row(body, json);

@@ -65,15 +65,15 @@ int vxc_failover_decode(struct vxc_slice bytes, struct vxc_failover *f)
     for (uint32_t i = 0; i < f->removed_count; i++) {
         f->removed[i] = vxc_reader_u32(&reader);
     }
-    vxc_site_copy(f->site, vxc_reader_raw(&reader, vxc_reader_left(&reader)));
+    vxc_site_name_copy(f->site, vxc_reader_raw(&reader, vxc_reader_left(&reader)));
     return vxc_reader_ok(&reader) && f->site[0] != '\0' ? 0 : VXC_ECORRUPT;
 }
 
 static struct vxc_slice row_key(struct vxc_row_key *key, uint8_t tag, uint64_t number)
 {
     vxc_row_key_begin(key);
-    vxc_row_key_u8(key, tag);
-    vxc_row_key_u64(key, number);
+    vxc_row_key_append_u8(key, tag);
+    vxc_row_key_append_u64(key, number);
     return vxc_row_key_slice(key);
 }
 
@@ -98,7 +98,7 @@ static bool set_member_site(struct vxc_sites *sites, uint64_t id, struct vxc_sli
     }
     sites->member_count += at == sites->member_count;
     sites->members[at].id = id;
-    vxc_site_copy(sites->members[at].name, name);
+    vxc_site_name_copy(sites->members[at].name, name);
     return true;
 }
 
@@ -156,7 +156,7 @@ void vxc_sites_free(struct vxc_fsm *fsm)
     }
 }
 
-void vxc_site_forget(struct vxc_fsm *fsm, uint64_t id)
+void vxc_sites_forget_member(struct vxc_fsm *fsm, uint64_t id)
 {
     struct vxc_sites *sites = fsm->sites;
     const uint32_t at = position_of(sites, id);
@@ -174,7 +174,7 @@ void vxc_sites_drop(struct vxc_fsm *fsm)
     struct vxc_row_key key;
 
     while (sites->member_count > 0) {
-        vxc_site_forget(fsm, sites->members[0].id);
+        vxc_sites_forget_member(fsm, sites->members[0].id);
     }
     while (sites->failover_count > 0) {
         vxc_table_del(fsm->table, VXC_DB_CLUSTER,
@@ -239,7 +239,7 @@ static void apply_failover(struct vxc_fsm *fsm, const struct vxc_command *comman
     failover.term = fsm->applied_term;
     failover.first_id = fsm->next_id;
     record_failover(fsm, &failover);
-    vxc_intended_fail_over(fsm);
+    vxc_intended_topology_on_failover(fsm);
     for (uint32_t i = 0; i < failover.removed_count; i++) {
         const struct vxc_command forget = {.op = VXC_OP_MEMBER_FORGET, .a = failover.removed[i]};
         /* fails if too many members were removed; the new epoch still excludes this one */
@@ -293,7 +293,7 @@ const struct vxc_failover *vxc_fsm_failover_that_removed(const struct vxc_fsm *f
     return NULL;
 }
 
-const struct vxc_failover *vxc_fsm_failover_after(const struct vxc_fsm *fsm, uint64_t term)
+const struct vxc_failover *vxc_fsm_failover_after_term(const struct vxc_fsm *fsm, uint64_t term)
 {
     for (size_t i = 0; i < fsm->sites->failover_count; i++) {
         if (vxc_terms_share_epoch(fsm->sites->failovers[i].term, term)) {

@@ -30,7 +30,7 @@ uint64_t vxc_fsm_epoch(const struct vxc_fsm *fsm);
 const struct vxc_failover *vxc_fsm_last_failover(const struct vxc_fsm *fsm);
 const struct vxc_failover *vxc_fsm_failover_that_removed(const struct vxc_fsm *fsm, uint64_t id);
 /* The failover that ended the epoch of `term`, or NULL. */
-const struct vxc_failover *vxc_fsm_failover_after(const struct vxc_fsm *fsm, uint64_t term);
+const struct vxc_failover *vxc_fsm_failover_after_term(const struct vxc_fsm *fsm, uint64_t term);
 
 /* Appends the `value` of VXC_OP_FAILOVER. Apply derives epoch, index, term and first_id. */
 int vxc_failover_encode(const struct vxc_failover *failover, struct vxc_buffer *out);

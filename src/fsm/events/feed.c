@@ -11,20 +11,20 @@ struct vxc_feed_link {
     struct vxc_event_record *record;
     uint64_t sequence;
     struct vxc_feed_link *next;
-    struct vxc_chain *chain; /* set only in the chain's tail */
-    size_t references;       /* from cursors and the previous link */
+    struct vxc_event_chain *chain; /* set only in the chain's tail */
+    size_t references;             /* from cursors and the previous link */
 };
 
 struct vxc_feed_cursor {
     struct vxc_subscriber *subscriber;
-    struct vxc_chain *chain;    /* NULL once closed: it is freed after delivering up to `last` */
-    struct vxc_feed_link *link; /* the next to deliver; NULL while idle */
+    struct vxc_event_chain *chain; /* NULL once closed: it is freed after delivering up to `last` */
+    struct vxc_feed_link *link;    /* the next to deliver; NULL while idle */
     struct vxc_watch_replay *replay; /* owned; used instead of chain and link */
     uint64_t sequence;               /* with `watch`, the key in the heap */
     uint64_t watch;
     uint64_t last;
     uint32_t list_readers; /* chain->list_readers at the time when the cursor was closed */
-    enum vxc_watch_detail detail;
+    enum vxc_watch_old_value_mode detail;
     bool keyed;       /* its watch selects one key */
     bool reads_lists; /* counted in chain->list_readers */
     LIST_ENTRY(vxc_feed_cursor) of_idle;
@@ -40,9 +40,9 @@ struct vxc_subscriber {
     struct vxc_feed_cursor **heap; /* min-heap by (sequence, watch) */
     size_t count;
     size_t capacity;
-    struct vxc_chain session_chain; /* events to the session itself */
+    struct vxc_event_chain session_chain; /* events to the session itself */
     struct vxc_feed_cursor *session_cursor;
-    struct vxc_coalesced_lists lists;
+    struct vxc_coalesced_address_lists lists;
     bool sending_lists;   /* the coalesced lists are being sent; stays true until none is pending */
     uint64_t lists_since; /* sequence of the oldest event coalesced into the pending lists */
     struct vxc_event_record *current; /* the event last pulled */
@@ -65,7 +65,7 @@ void vxc_feed_limit_old_values(struct vxc_fsm *fsm, uint64_t bytes)
 
 /* ---- links ---- */
 
-void vxc_feed_retain(struct vxc_feed *feed, struct vxc_event_record *record)
+void vxc_feed_retain_record(struct vxc_feed *feed, struct vxc_event_record *record)
 {
     if (vxc_event_record_retain(record)->queued++ == 0) {
         feed->stats.bytes += record->size;
@@ -73,7 +73,7 @@ void vxc_feed_retain(struct vxc_feed *feed, struct vxc_event_record *record)
     }
 }
 
-void vxc_feed_release(struct vxc_feed *feed, struct vxc_event_record *record)
+void vxc_feed_release_record(struct vxc_feed *feed, struct vxc_event_record *record)
 {
     if (--record->queued == 0) {
         feed->stats.bytes -= record->size;
@@ -89,14 +89,14 @@ static void link_release(struct vxc_feed *feed, struct vxc_feed_link *link)
         if (link->chain != NULL) {
             link->chain->tail = NULL;
         }
-        vxc_feed_release(feed, link->record);
+        vxc_feed_release_record(feed, link->record);
         feed->stats.bytes -= sizeof *link;
         vxc_free(link);
         link = next;
     }
 }
 
-void vxc_chain_deinit(struct vxc_chain *chain)
+void vxc_event_chain_deinit(struct vxc_event_chain *chain)
 {
     vxc_check(LIST_EMPTY(&chain->idle));
     if (chain->tail != NULL) {
@@ -155,7 +155,7 @@ static void heap_pop(struct vxc_subscriber *subscriber)
 /* ---- cursors ---- */
 
 static struct vxc_feed_cursor *cursor_open(struct vxc_subscriber *subscriber,
-                                           struct vxc_chain *chain, uint64_t watch)
+                                           struct vxc_event_chain *chain, uint64_t watch)
 {
     struct vxc_feed_cursor *cursor = vxc_must_calloc(1, sizeof *cursor);
 
@@ -189,7 +189,7 @@ static void cursor_close(struct vxc_feed_cursor *cursor)
 }
 
 /* Moves the first cursor of the heap past its event. */
-static void advance(struct vxc_subscriber *subscriber)
+static void advance_first_cursor(struct vxc_subscriber *subscriber)
 {
     struct vxc_feed_cursor *cursor = subscriber->heap[0];
     struct vxc_feed_link *done = cursor->link;
@@ -213,14 +213,14 @@ static void advance(struct vxc_subscriber *subscriber)
     link_release(feed_of(subscriber), done);
 }
 
-void vxc_feed_attach(struct vxc_subscriber *subscriber, struct vxc_watch *watch)
+void vxc_feed_attach_watch(struct vxc_subscriber *subscriber, struct vxc_watch *watch)
 {
     watch->cursor = cursor_open(subscriber, &watch->topic->chain, watch->id);
     watch->cursor->keyed = watch->topic->object != NULL;
     watch->cursor->detail = watch->detail;
 }
 
-void vxc_feed_detach(struct vxc_watch *watch)
+void vxc_feed_detach_watch(struct vxc_watch *watch)
 {
     if (watch->cursor != NULL) {
         cursor_close(watch->cursor);
@@ -230,7 +230,8 @@ void vxc_feed_detach(struct vxc_watch *watch)
 
 /* ---- publishing ---- */
 
-void vxc_feed_publish(struct vxc_fsm *fsm, struct vxc_chain *chain, struct vxc_event_record *record)
+void vxc_feed_publish(struct vxc_fsm *fsm, struct vxc_event_chain *chain,
+                      struct vxc_event_record *record)
 {
     struct vxc_feed *feed = &fsm->watches->feed;
     struct vxc_feed_link *link;
@@ -242,7 +243,7 @@ void vxc_feed_publish(struct vxc_fsm *fsm, struct vxc_chain *chain, struct vxc_e
     link = vxc_must_realloc(NULL, 1, sizeof *link);
     *link =
         (struct vxc_feed_link){.record = record, .sequence = feed->stats.sequence, .chain = chain};
-    vxc_feed_retain(feed, record);
+    vxc_feed_retain_record(feed, record);
     feed->stats.bytes += sizeof *link;
     if (chain->tail != NULL) {
         chain->tail->chain = NULL;
@@ -261,7 +262,8 @@ void vxc_feed_publish(struct vxc_fsm *fsm, struct vxc_chain *chain, struct vxc_e
     LIST_INIT(&chain->idle);
 }
 
-void vxc_feed_publish_to(struct vxc_subscriber *subscriber, struct vxc_event_record *record)
+void vxc_feed_publish_to_subscriber(struct vxc_subscriber *subscriber,
+                                    struct vxc_event_record *record)
 {
     vxc_feed_publish(subscriber->fsm, &subscriber->session_chain, record);
     vxc_subscriber_set_ready(subscriber, true);
@@ -292,7 +294,7 @@ void vxc_subscriber_set_ready(struct vxc_subscriber *subscriber, bool urgent)
     subscriber->ready = true;
 }
 
-void *vxc_feed_take_ready(struct vxc_fsm *fsm)
+void *vxc_feed_pop_ready_subscriber(struct vxc_fsm *fsm)
 {
     struct vxc_subscriber *subscriber = TAILQ_FIRST(&fsm->watches->feed.ready);
 
@@ -333,7 +335,7 @@ void vxc_subscriber_free(struct vxc_subscriber *subscriber)
     vxc_free(subscriber);
 }
 
-void vxc_subscriber_set_deltas(struct vxc_subscriber *subscriber, bool deltas)
+void vxc_subscriber_set_accepts_deltas(struct vxc_subscriber *subscriber, bool deltas)
 {
     subscriber->deltas = deltas;
 }
@@ -355,7 +357,7 @@ void vxc_subscriber_start(struct vxc_subscriber *subscriber, uint64_t session)
     watches->subscriber = subscriber;
     for (struct vxc_watch *watch = LIST_FIRST(&watches->list); watch != NULL;
          watch = LIST_NEXT(watch, of_session)) {
-        vxc_feed_attach(subscriber, watch);
+        vxc_feed_attach_watch(subscriber, watch);
     }
 }
 
@@ -388,18 +390,18 @@ void vxc_subscriber_stop(struct vxc_subscriber *subscriber)
     watches = watches_of(subscriber);
     for (struct vxc_watch *watch = LIST_FIRST(&watches->list); watch != NULL;
          watch = LIST_NEXT(watch, of_session)) {
-        vxc_feed_detach(watch);
+        vxc_feed_detach_watch(watch);
     }
     watches->subscriber = NULL;
     subscriber->session = 0;
 }
 
-void vxc_feed_orphan(struct vxc_subscriber *subscriber)
+void vxc_subscriber_on_session_freed(struct vxc_subscriber *subscriber)
 {
     subscriber->session = 0;
 }
 
-uint64_t vxc_subscriber_oldest(const struct vxc_subscriber *subscriber)
+uint64_t vxc_subscriber_oldest_queued_sequence(const struct vxc_subscriber *subscriber)
 {
     if (!TAILQ_EMPTY(&subscriber->lists.pending)) {
         return subscriber->lists_since;
@@ -410,15 +412,16 @@ uint64_t vxc_subscriber_oldest(const struct vxc_subscriber *subscriber)
 /* ---- pulling ---- */
 
 /* The event at the root of the cursor heap. */
-struct next {
+struct next_event {
     struct vxc_event_record *record;
     uint64_t watch;
     /* watchers that need this event's full list; 0 if the event must not be skipped */
     uint32_t list_readers;
-    enum vxc_watch_detail detail;
+    enum vxc_watch_old_value_mode detail;
 };
 
-static enum vxc_feed_status peek(struct vxc_subscriber *subscriber, struct next *next)
+static enum vxc_feed_status peek_next_event(struct vxc_subscriber *subscriber,
+                                            struct next_event *next)
 {
     struct vxc_feed_cursor *cursor = subscriber->heap[0];
     const struct vxc_watch *watch = NULL;
@@ -428,8 +431,8 @@ static enum vxc_feed_status peek(struct vxc_subscriber *subscriber, struct next 
         const uint32_t readers =
             cursor->chain != NULL ? cursor->chain->list_readers : cursor->list_readers;
 
-        *next = (struct next){cursor->link->record, cursor->watch, cursor->keyed ? 0 : readers,
-                              cursor->detail};
+        *next = (struct next_event){cursor->link->record, cursor->watch,
+                                    cursor->keyed ? 0 : readers, cursor->detail};
         return next->detail == VXC_DETAIL_OLD_VALUE && next->record->event.old_value_lost
                    ? VXC_FEED_LOST
                    : VXC_FEED_EVENT;
@@ -447,8 +450,8 @@ static enum vxc_feed_status peek(struct vxc_subscriber *subscriber, struct next 
     return status;
 }
 
-static enum vxc_feed_status pull_list(struct vxc_subscriber *subscriber,
-                                      struct vxc_delivery *delivery)
+static enum vxc_feed_status pull_coalesced_list(struct vxc_subscriber *subscriber,
+                                                struct vxc_event_delivery *delivery)
 {
     subscriber->current =
         vxc_coalesced_lists_take(subscriber->fsm, &subscriber->lists, &delivery->watch);
@@ -463,18 +466,18 @@ static enum vxc_feed_status pull_list(struct vxc_subscriber *subscriber,
 }
 
 enum vxc_feed_status vxc_subscriber_pull(struct vxc_subscriber *subscriber, uint64_t until,
-                                         struct vxc_delivery *delivery)
+                                         struct vxc_event_delivery *delivery)
 {
     const bool has_lists = !TAILQ_EMPTY(&subscriber->lists.pending);
     const bool has_event = subscriber->count > 0 && subscriber->heap[0]->sequence <= until;
     const struct vxc_event *event;
     enum vxc_feed_status status;
-    struct next next;
+    struct next_event next;
 
     vxc_event_record_release(subscriber->current);
     subscriber->current = NULL;
     if (subscriber->sending_lists || (has_lists && !has_event)) {
-        return pull_list(subscriber, delivery);
+        return pull_coalesced_list(subscriber, delivery);
     }
     if (!has_event) {
         if (subscriber->count == 0) {
@@ -482,7 +485,7 @@ enum vxc_feed_status vxc_subscriber_pull(struct vxc_subscriber *subscriber, uint
         }
         return VXC_FEED_EMPTY;
     }
-    status = peek(subscriber, &next);
+    status = peek_next_event(subscriber, &next);
     if (status != VXC_FEED_EVENT) {
         return status;
     }
@@ -493,23 +496,23 @@ enum vxc_feed_status vxc_subscriber_pull(struct vxc_subscriber *subscriber, uint
 
         if (!vxc_coalesced_lists_add(subscriber->fsm, &subscriber->lists, next.record, next.watch,
                                      sequence, subscriber->heap[0]->replay != NULL)) {
-            return pull_list(subscriber, delivery);
+            return pull_coalesced_list(subscriber, delivery);
         }
         subscriber->lists_since = has_lists ? subscriber->lists_since : sequence;
-        advance(subscriber);
+        advance_first_cursor(subscriber);
         return VXC_FEED_AGAIN;
     }
-    *delivery = (struct vxc_delivery){
+    *delivery = (struct vxc_event_delivery){
         event, next.watch, event->kind == VXC_WATCH_MEMBERS && !subscriber->deltas, next.detail};
     if (delivery->as_list &&
-        vxc_member_list_is_superseded(subscriber->fsm, event, next.list_readers)) {
-        advance(subscriber);
+        vxc_should_skip_stale_member_list(subscriber->fsm, event, next.list_readers)) {
+        advance_first_cursor(subscriber);
         return VXC_FEED_AGAIN;
     }
     if (has_lists) {
-        return pull_list(subscriber, delivery);
+        return pull_coalesced_list(subscriber, delivery);
     }
     subscriber->current = vxc_event_record_retain(next.record);
-    advance(subscriber);
+    advance_first_cursor(subscriber);
     return VXC_FEED_EVENT;
 }

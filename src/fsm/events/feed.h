@@ -25,16 +25,16 @@ struct vxc_feed_stats {
     uint64_t sequence;     /* number of the newest event; counts from 1 in each process */
     uint64_t bytes;        /* memory used by the backlog */
     uint64_t queued_total; /* total bytes of events ever queued */
-    size_t ready;          /* subscribers that vxc_feed_take_ready() would return */
+    size_t ready;          /* subscribers that vxc_feed_pop_ready_subscriber() would return */
 };
 const struct vxc_feed_stats *vxc_feed_stats(const struct vxc_fsm *fsm);
 /* An old value that would grow the backlog beyond `bytes` is dropped; its watchers must resync. */
 void vxc_feed_limit_old_values(struct vxc_fsm *fsm, uint64_t bytes);
 
-/* vxc_feed_take_ready() returns `owner`. Free the subscriber before the state machine. */
+/* vxc_feed_pop_ready_subscriber() returns `owner`. Free the subscriber before the state machine. */
 struct vxc_subscriber *vxc_subscriber_create(struct vxc_fsm *fsm, void *owner);
 void vxc_subscriber_free(struct vxc_subscriber *subscriber); /* accepts NULL */
-void vxc_subscriber_set_deltas(struct vxc_subscriber *subscriber, bool deltas);
+void vxc_subscriber_set_accepts_deltas(struct vxc_subscriber *subscriber, bool deltas);
 
 /* Switches the subscriber to the future events of `session`, which must be live and have no
  * subscriber. Must not be called while an entry is paused. */
@@ -56,29 +56,29 @@ enum vxc_feed_status {
 };
 
 /* What a map watch reports about an entry's previous state. Stored in the watch's row. */
-enum vxc_watch_detail {
+enum vxc_watch_old_value_mode {
     VXC_DETAIL_NONE = 0,
     VXC_DETAIL_EXISTED = 1,
     VXC_DETAIL_OLD_VALUE = 2, /* implies VXC_DETAIL_EXISTED */
 };
 
-struct vxc_delivery {
+struct vxc_event_delivery {
     const struct vxc_event *event; /* borrowed until the subscriber's next call */
     uint64_t watch;                /* 0 for an event to the session itself */
-    bool as_list;                  /* send the full list, from vxc_fsm_event_view() */
-    enum vxc_watch_detail detail;
+    bool as_list;                  /* send the full list, from vxc_fsm_event_full_list() */
+    enum vxc_watch_old_value_mode detail;
 };
 
 /* Takes one step of bounded cost towards the next event whose sequence is at most `until`. */
 enum vxc_feed_status vxc_subscriber_pull(struct vxc_subscriber *subscriber, uint64_t until,
-                                         struct vxc_delivery *delivery);
+                                         struct vxc_event_delivery *delivery);
 /* Sequence of the oldest queued event; UINT64_MAX when there is none. */
-uint64_t vxc_subscriber_oldest(const struct vxc_subscriber *subscriber);
+uint64_t vxc_subscriber_oldest_queued_sequence(const struct vxc_subscriber *subscriber);
 
 /* Appends the subscriber to the ready queue, as its first queued event also does. `urgent` moves it
  * to the front, as does an event to the session itself. */
 void vxc_subscriber_set_ready(struct vxc_subscriber *subscriber, bool urgent);
 /* Pops the ready queue and returns that subscriber's owner; NULL if the queue is empty. */
-void *vxc_feed_take_ready(struct vxc_fsm *fsm);
+void *vxc_feed_pop_ready_subscriber(struct vxc_fsm *fsm);
 
 #endif

@@ -20,17 +20,17 @@ struct vxc_coalesced_list {
     uint8_t key[]; /* watch id u64, address */
 };
 
-static void drop_record(struct vxc_feed *feed, struct vxc_coalesced_lists *lists,
+static void drop_record(struct vxc_feed *feed, struct vxc_coalesced_address_lists *lists,
                         struct vxc_coalesced_list *list)
 {
     if (list->record != NULL) {
         TAILQ_REMOVE(&lists->pending, list, of_pending);
-        vxc_feed_release(feed, list->record);
+        vxc_feed_release_record(feed, list->record);
         list->record = NULL;
     }
 }
 
-void vxc_coalesced_lists_clear(struct vxc_fsm *fsm, struct vxc_coalesced_lists *lists)
+void vxc_coalesced_lists_clear(struct vxc_fsm *fsm, struct vxc_coalesced_address_lists *lists)
 {
     struct vxc_feed *feed = &fsm->watches->feed;
     struct vxc_coalesced_list *list = lists->by_address;
@@ -46,7 +46,7 @@ void vxc_coalesced_lists_clear(struct vxc_fsm *fsm, struct vxc_coalesced_lists *
     }
 }
 
-bool vxc_coalesced_lists_add(struct vxc_fsm *fsm, struct vxc_coalesced_lists *lists,
+bool vxc_coalesced_lists_add(struct vxc_fsm *fsm, struct vxc_coalesced_address_lists *lists,
                              struct vxc_event_record *record, uint64_t watch, uint64_t sequence,
                              bool replayed)
 {
@@ -79,21 +79,22 @@ bool vxc_coalesced_lists_add(struct vxc_fsm *fsm, struct vxc_coalesced_lists *li
         drop_record(feed, lists, list);
         list->record = record;
         list->replayed = replayed;
-        vxc_feed_retain(feed, record);
+        vxc_feed_retain_record(feed, record);
         TAILQ_INSERT_TAIL(&lists->pending, list, of_pending);
     }
     return true;
 }
 
-struct vxc_event_record *
-vxc_coalesced_lists_take(struct vxc_fsm *fsm, struct vxc_coalesced_lists *lists, uint64_t *watch)
+struct vxc_event_record *vxc_coalesced_lists_take(struct vxc_fsm *fsm,
+                                                  struct vxc_coalesced_address_lists *lists,
+                                                  uint64_t *watch)
 {
     struct vxc_feed *feed = &fsm->watches->feed;
     struct vxc_coalesced_list *list = TAILQ_FIRST(&lists->pending);
     struct vxc_event_record *record = list->record;
 
     if (record->event.view.data == NULL) {
-        if (vxc_address_is_open(fsm, record->event.namespace_id, record->event.name)) {
+        if (vxc_address_is_being_edited(fsm, record->event.namespace_id, record->event.name)) {
             return NULL;
         }
         if (!list->replayed || VXC_PLANTED(replayed_list_covers)) {
@@ -106,8 +107,8 @@ vxc_coalesced_lists_take(struct vxc_fsm *fsm, struct vxc_coalesced_lists *lists,
     return record;
 }
 
-bool vxc_member_list_is_superseded(const struct vxc_fsm *fsm, const struct vxc_event *event,
-                                   uint32_t readers)
+bool vxc_should_skip_stale_member_list(const struct vxc_fsm *fsm, const struct vxc_event *event,
+                                       uint32_t readers)
 {
     const struct vxc_node_list *nodes = vxc_node_list_find(fsm->nodes, event->namespace_id);
 
@@ -122,13 +123,14 @@ bool vxc_member_list_is_superseded(const struct vxc_fsm *fsm, const struct vxc_e
     return readers > 0 && behind > VXC_MEMBER_LIST_BYTES_MAX / readers / size;
 }
 
-struct vxc_slice vxc_fsm_members_at(struct vxc_fsm *fsm, uint64_t namespace_id, uint64_t epoch,
-                                    struct vxc_buffer *buffer)
+struct vxc_slice vxc_fsm_node_ids_at_epoch(struct vxc_fsm *fsm, uint64_t namespace_id,
+                                           uint64_t epoch, struct vxc_buffer *buffer)
 {
     static const struct vxc_node_list none;
     const struct vxc_node_list *nodes = vxc_node_list_find(fsm->nodes, namespace_id);
 
-    fsm->extra_work += vxc_node_list_view_at(nodes != NULL ? nodes : &none, epoch, buffer) / 16;
+    fsm->extra_work +=
+        vxc_node_list_encode_at_epoch(nodes != NULL ? nodes : &none, epoch, buffer) / 16;
     if (vxc_sessions_have_marks(fsm)) {
         vxc_nodes_omit_marked(fsm, namespace_id, buffer);
     }
@@ -136,13 +138,14 @@ struct vxc_slice vxc_fsm_members_at(struct vxc_fsm *fsm, uint64_t namespace_id, 
     return vxc_buffer_slice(buffer);
 }
 
-struct vxc_slice vxc_fsm_event_view(struct vxc_fsm *fsm, const struct vxc_event *event,
-                                    struct vxc_buffer *buffer)
+struct vxc_slice vxc_fsm_event_full_list(struct vxc_fsm *fsm, const struct vxc_event *event,
+                                         struct vxc_buffer *buffer)
 {
     if (event->view.data != NULL) {
         return event->view;
     }
     return event->kind == VXC_WATCH_REGISTRATIONS
-               ? vxc_registration_view(fsm, event->namespace_id, event->name, buffer)
-               : vxc_fsm_members_at(fsm, event->namespace_id, (uint64_t)event->number, buffer);
+               ? vxc_registration_encode_list(fsm, event->namespace_id, event->name, buffer)
+               : vxc_fsm_node_ids_at_epoch(fsm, event->namespace_id, (uint64_t)event->number,
+                                           buffer);
 }

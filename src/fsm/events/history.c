@@ -28,7 +28,7 @@ uint64_t vxc_history_bytes(const struct vxc_fsm *fsm)
 
 /* Each topic and session keeps the events of its newest old log index. Returns true if `index` is
  * that one; otherwise records it as expired. */
-static bool keep_or_expire_index(struct vxc_history_watermarks *marks, uint64_t index)
+static bool keep_or_expire_index(struct vxc_event_history_watermarks *marks, uint64_t index)
 {
     if (index < marks->kept_index) {
         marks->expired_index = vxc_max_u64(marks->expired_index, index);
@@ -50,26 +50,26 @@ static bool keep_event(void *data, const struct vxc_event *event)
         return session != NULL &&
                keep_or_expire_index(&vxc_session_watches(session)->history, event->index);
     }
-    for (struct vxc_topic *topic = vxc_topic_next(topics, event, NULL); topic != NULL;
-         topic = vxc_topic_next(topics, event, topic)) {
+    for (struct vxc_topic *topic = vxc_topic_next_matching_event(topics, event, NULL);
+         topic != NULL; topic = vxc_topic_next_matching_event(topics, event, topic)) {
         keep = keep_or_expire_index(&topic->history, event->index) || keep;
     }
     return keep;
 }
 
-static void extend_period(void *data, const struct vxc_session_view *session)
+static void extend_period_for_session(void *data, const struct vxc_session_view *session)
 {
     uint64_t *period_ms = data;
 
     *period_ms = vxc_max_u64(*period_ms, (uint64_t)session->timeout_ms * PERIOD_TIMEOUTS);
 }
 
-static void begin_period(struct vxc_fsm *fsm, uint64_t now_ms, uint64_t term)
+static void begin_retention_period(struct vxc_fsm *fsm, uint64_t now_ms, uint64_t term)
 {
     uint64_t period_ms = VXC_BACKLOG_THROTTLE_MS_MAX; /* a connected watcher may lag this long */
 
-    vxc_fsm_each_session(fsm, extend_period, &period_ms);
-    fsm->watches->period = (struct vxc_history_period){
+    vxc_fsm_each_session(fsm, extend_period_for_session, &period_ms);
+    fsm->watches->period = (struct vxc_history_retention_period){
         .term = term, .index = fsm->applied_index, .end_ms = now_ms + period_ms};
 }
 
@@ -90,11 +90,11 @@ static bool expire_step(struct vxc_fsm *fsm, uint64_t index)
 
 bool vxc_history_expire(struct vxc_fsm *fsm, uint64_t now_ms, uint64_t term)
 {
-    const struct vxc_history_period *period = &fsm->watches->period;
+    const struct vxc_history_retention_period *period = &fsm->watches->period;
     const bool has_sessions = fsm->stats.sessions > 0;
 
     if (term == 0 || term != period->term) {
-        begin_period(fsm, now_ms, term);
+        begin_retention_period(fsm, now_ms, term);
     }
     if (fsm->watches->replays > 0 || (has_sessions && now_ms < period->end_ms)) {
         return false;
@@ -102,6 +102,6 @@ bool vxc_history_expire(struct vxc_fsm *fsm, uint64_t now_ms, uint64_t term)
     if (expire_step(fsm, has_sessions ? period->index : fsm->applied_index)) {
         return true;
     }
-    begin_period(fsm, now_ms, term);
+    begin_retention_period(fsm, now_ms, term);
     return false;
 }

@@ -18,7 +18,7 @@ enum {
 enum { PRESENT_KEY = 1, PRESENT_VALUE = 2, PRESENT_VIEW = 4, PRESENT_ALL = 7 };
 
 /* An event's position and size: enough to find its row and enforce the limits. */
-struct slot {
+struct event_slot {
     uint64_t index;
     uint32_t ordinal;
     uint32_t size;
@@ -29,8 +29,8 @@ struct vxc_namespace_events {
     uint64_t namespace_id;
     uint64_t dropped_index; /* of the newest dropped event */
     uint64_t bytes;
-    struct slot *slots; /* circular, oldest first */
-    size_t capacity;    /* a power of two */
+    struct event_slot *slots; /* circular, oldest first */
+    size_t capacity;          /* a power of two */
     size_t head;
     size_t count;
     bool dirty;
@@ -95,12 +95,12 @@ static int event_decode(struct vxc_slice body, struct vxc_event *event)
     return 0;
 }
 
-static void event_key(struct vxc_row_key *key, uint64_t namespace_id, const struct slot *slot)
+static void event_key(struct vxc_row_key *key, uint64_t namespace_id, const struct event_slot *slot)
 {
     vxc_row_key_begin(key);
-    vxc_row_key_u64(key, namespace_id);
-    vxc_row_key_u64(key, slot->index);
-    vxc_row_key_u64(key, slot->ordinal);
+    vxc_row_key_append_u64(key, namespace_id);
+    vxc_row_key_append_u64(key, slot->index);
+    vxc_row_key_append_u64(key, slot->ordinal);
 }
 
 /* ---- namespaces ---- */
@@ -127,16 +127,16 @@ static struct vxc_namespace_events *ensure_namespace(struct vxc_event_rows *rows
     return events;
 }
 
-static struct slot *slot_at(const struct vxc_namespace_events *events, size_t position)
+static struct event_slot *slot_at(const struct vxc_namespace_events *events, size_t position)
 {
     return &events->slots[(events->head + position) & (events->capacity - 1)];
 }
 
-static void push(struct vxc_namespace_events *events, struct slot slot)
+static void push(struct vxc_namespace_events *events, struct event_slot slot)
 {
     if (events->count == events->capacity) {
         size_t capacity = events->capacity == 0 ? SLOTS_INITIAL : events->capacity * 2;
-        struct slot *slots = vxc_must_calloc(capacity, sizeof *slots);
+        struct event_slot *slots = vxc_must_calloc(capacity, sizeof *slots);
         for (size_t i = 0; i < events->count; i++) {
             slots[i] = *slot_at(events, i);
         }
@@ -152,7 +152,7 @@ static void push(struct vxc_namespace_events *events, struct slot slot)
 
 static void delete_oldest(struct vxc_fsm *fsm, struct vxc_namespace_events *events)
 {
-    struct slot slot = *slot_at(events, 0);
+    struct event_slot slot = *slot_at(events, 0);
     struct vxc_row_key key;
 
     if (slot.unwritten != NULL) {
@@ -170,7 +170,7 @@ static void delete_oldest(struct vxc_fsm *fsm, struct vxc_namespace_events *even
 static void namespace_key(struct vxc_row_key *key, uint64_t namespace_id)
 {
     vxc_row_key_begin(key);
-    vxc_row_key_u64(key, namespace_id);
+    vxc_row_key_append_u64(key, namespace_id);
 }
 
 static void flush_namespace(struct vxc_fsm *fsm, struct vxc_namespace_events *events,
@@ -179,7 +179,7 @@ static void flush_namespace(struct vxc_fsm *fsm, struct vxc_namespace_events *ev
     struct vxc_row_key key;
 
     for (size_t i = events->count; i > 0 && slot_at(events, i - 1)->unwritten != NULL; i--) {
-        struct slot *slot = slot_at(events, i - 1);
+        struct event_slot *slot = slot_at(events, i - 1);
 
         vxc_buffer_clear(body);
         event_encode(&slot->unwritten->event, body);
@@ -226,7 +226,8 @@ static bool is_marked(const struct vxc_fsm *fsm, struct vxc_slice key)
                                                            (uint32_t)vxc_load_be64(key.data + 16)});
 }
 
-static void mark_all(struct vxc_fsm *fsm, struct vxc_namespace_events *events, struct vxc_slice key)
+static void mark_events_for_removal(struct vxc_fsm *fsm, struct vxc_namespace_events *events,
+                                    struct vxc_slice key)
 {
     struct vxc_mark *mark = vxc_mark_add(fsm, VXC_MARK_EVENTS, key, events->namespace_id);
     struct vxc_buffer body = {0};
@@ -274,9 +275,9 @@ static int load_row(struct vxc_fsm *fsm, struct vxc_event_rows *rows, struct vxc
         return VXC_ECORRUPT;
     }
     events = ensure_namespace(rows, vxc_load_be64(key.data));
-    push(events, (struct slot){.index = vxc_load_be64(key.data + 8),
-                               .ordinal = (uint32_t)vxc_load_be64(key.data + 16),
-                               .size = (uint32_t)body.size});
+    push(events, (struct event_slot){.index = vxc_load_be64(key.data + 8),
+                                     .ordinal = (uint32_t)vxc_load_be64(key.data + 16),
+                                     .size = (uint32_t)body.size});
     if (event.join_order != 0) {
         vxc_node_list_add_departed(fsm->nodes,
                                    vxc_node_list_ensure(fsm->nodes, events->namespace_id),
@@ -318,10 +319,10 @@ void vxc_event_rows_add(struct vxc_fsm *fsm, struct vxc_event_rows *rows,
 {
     struct vxc_namespace_events *events = ensure_namespace(rows, record->event.namespace_id);
 
-    push(events, (struct slot){.index = record->event.index,
-                               .ordinal = record->event.ordinal,
-                               .size = (uint32_t)event_size(&record->event),
-                               .unwritten = vxc_event_record_retain(record)});
+    push(events, (struct event_slot){.index = record->event.index,
+                                     .ordinal = record->event.ordinal,
+                                     .size = (uint32_t)event_size(&record->event),
+                                     .unwritten = vxc_event_record_retain(record)});
     while (events->count > VXC_EVENT_ROWS_MAX || events->bytes > VXC_EVENT_ROWS_BYTES_MAX) {
         delete_oldest(fsm, events);
     }
@@ -353,11 +354,11 @@ void vxc_event_rows_drop(struct vxc_fsm *fsm, struct vxc_event_rows *rows, uint6
         return;
     }
     const bool fits =
-        VXC_PLANTED(events_dropped_at_once) || vxc_removal_try_charge(fsm, events->count);
+        VXC_PLANTED(events_dropped_at_once) || vxc_try_charge_removal_budget(fsm, events->count);
 
     namespace_key(&key, namespace_id);
     if (!fits) {
-        mark_all(fsm, events, vxc_row_key_slice(&key));
+        mark_events_for_removal(fsm, events, vxc_row_key_slice(&key));
     }
     if (events->dropped_index != 0) {
         vxc_table_del(fsm->table, VXC_DB_EVENTS, vxc_row_key_slice(&key));
@@ -370,7 +371,7 @@ void vxc_event_rows_drop(struct vxc_fsm *fsm, struct vxc_event_rows *rows, uint6
 
 /* ---- inspection ---- */
 
-uint64_t vxc_event_rows_complete_after(const struct vxc_event_rows *rows, uint64_t namespace_id)
+uint64_t vxc_event_rows_last_dropped_index(const struct vxc_event_rows *rows, uint64_t namespace_id)
 {
     const struct vxc_namespace_events *events = find_namespace(rows, namespace_id);
 
@@ -378,7 +379,7 @@ uint64_t vxc_event_rows_complete_after(const struct vxc_event_rows *rows, uint64
 }
 
 static struct vxc_event_record *load_record(struct vxc_fsm *fsm, uint64_t namespace_id,
-                                            const struct slot *slot)
+                                            const struct event_slot *slot)
 {
     struct vxc_row_key key;
     struct vxc_slice body;
@@ -400,7 +401,7 @@ struct vxc_event_record *vxc_event_rows_find(struct vxc_fsm *fsm, const struct v
                                              uint64_t namespace_id, struct vxc_event_position from)
 {
     const struct vxc_namespace_events *events = find_namespace(rows, namespace_id);
-    const struct slot *slot;
+    const struct event_slot *slot;
     size_t low = 0;
     size_t high = events == NULL ? 0 : events->count;
 

@@ -38,7 +38,8 @@ void vxc_event_rows_flush(struct vxc_fsm *fsm, struct vxc_event_rows *rows);
 void vxc_event_rows_drop(struct vxc_fsm *fsm, struct vxc_event_rows *rows, uint64_t namespace_id);
 
 /* Returns the index of the newest dropped event, or 0. All later events are stored. */
-uint64_t vxc_event_rows_complete_after(const struct vxc_event_rows *rows, uint64_t namespace_id);
+uint64_t vxc_event_rows_last_dropped_index(const struct vxc_event_rows *rows,
+                                           uint64_t namespace_id);
 
 /* A new reference to the first event at or after `from`; NULL when there is none, or when its row
  * is corrupt (vxc_fsm_report_corruption). */

@@ -47,7 +47,7 @@ struct vxc_topic *vxc_topic_find(const struct vxc_topics *topics, enum vxc_watch
     if (topics->objects_of_kind[kind] == 0) {
         return NULL;
     }
-    if (vxc_watch_has_stored_events(kind)) {
+    if (vxc_watch_kind_stores_events_as_rows(kind)) {
         name = vxc_slice(NULL, 0);
     }
     return find(topics, &(struct topic_id){NULL, kind, namespace_id, name});
@@ -61,8 +61,9 @@ struct vxc_topic *vxc_topic_find_key(const struct vxc_topics *topics,
                : find(topics, &(struct topic_id){object, object->kind, object->namespace_id, key});
 }
 
-struct vxc_topic *vxc_topic_next(const struct vxc_topics *topics, const struct vxc_event *event,
-                                 const struct vxc_topic *after)
+struct vxc_topic *vxc_topic_next_matching_event(const struct vxc_topics *topics,
+                                                const struct vxc_event *event,
+                                                const struct vxc_topic *after)
 {
     if (after == NULL) {
         return vxc_topic_find(topics, event->kind, event->namespace_id, event->name);
@@ -162,7 +163,7 @@ void vxc_topic_release(struct vxc_topics *topics, struct vxc_topic *topic)
         } else {
             LIST_REMOVE(topic, of_object);
         }
-        vxc_chain_deinit(&topic->chain);
+        vxc_event_chain_deinit(&topic->chain);
         vxc_free(topic);
         topic = object;
     }

@@ -11,7 +11,7 @@
 enum { VXC_WATCH_KINDS = VXC_WATCH_REGISTRATIONS };
 
 /* The events of one topic that await delivery (feed.c). */
-struct vxc_chain {
+struct vxc_event_chain {
     LIST_HEAD(, vxc_feed_cursor) idle; /* cursors that have reached the end */
     struct vxc_feed_link *tail;        /* NULL if every cursor is idle */
     uint32_t list_readers;             /* cursors of subscribers that need full lists */
@@ -19,7 +19,7 @@ struct vxc_chain {
 
 /* Unlinks the chain from its remaining events, which cursors of removed watches may still
  * deliver. */
-void vxc_chain_deinit(struct vxc_chain *chain);
+void vxc_event_chain_deinit(struct vxc_event_chain *chain);
 
 struct vxc_topic {
     struct vxc_topic *object; /* parent of a key's topic; NULL for a whole object */
@@ -32,8 +32,8 @@ struct vxc_topic {
     LIST_HEAD(, vxc_watch) watches;  /* excludes muted ones */
     LIST_HEAD(, vxc_topic) keys;     /* an object's key topics */
     LIST_ENTRY(vxc_topic) of_object; /* link in object->keys */
-    struct vxc_chain chain;
-    struct vxc_history_watermarks history;
+    struct vxc_event_chain chain;
+    struct vxc_event_history_watermarks history;
     uint64_t since_ms;          /* whole maps only: watched continuously since this cluster time */
     uint32_t old_value_watches; /* watches that want old values */
     uint64_t old_value_lost_index; /* index of the newest event whose old value was dropped */
@@ -61,15 +61,16 @@ void vxc_topics_deinit(struct vxc_topics *topics); /* all topics must have been 
 
 /* Iterates over the topics that an event concerns: start with `after` = NULL. NULL at the end.
  * Clearing or destroying an object concerns all its keys. */
-struct vxc_topic *vxc_topic_next(const struct vxc_topics *topics, const struct vxc_event *event,
-                                 const struct vxc_topic *after);
+struct vxc_topic *vxc_topic_next_matching_event(const struct vxc_topics *topics,
+                                                const struct vxc_event *event,
+                                                const struct vxc_topic *after);
 
-static inline struct vxc_topic *vxc_topic_object(struct vxc_topic *topic)
+static inline struct vxc_topic *vxc_topic_of_whole_object(struct vxc_topic *topic)
 {
     return topic->object != NULL ? topic->object : topic;
 }
 
-static inline bool vxc_watch_has_stored_events(enum vxc_watch_kind kind)
+static inline bool vxc_watch_kind_stores_events_as_rows(enum vxc_watch_kind kind)
 {
     return kind == VXC_WATCH_MEMBERS || kind == VXC_WATCH_REGISTRATIONS;
 }

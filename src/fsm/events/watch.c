@@ -6,7 +6,7 @@
  *                   members              no name; key: only this node id
  *                   registrations        name: only this address, empty = all; no key
  *   WATCH_CHANGES session, name, key (optional), flags WANT_OLD → number watch id
- *                   a map watch with an enum vxc_watch_detail
+ *                   a map watch with an enum vxc_watch_old_value_mode
  *   WATCH_REMOVE  session, a watch id → found
  *   WATCH_LIST    session (0 = all), key cursor, b limits → value a list of watch records
  *
@@ -51,7 +51,7 @@ struct watch_row {
     enum vxc_watch_kind kind;
     struct vxc_slice name;
     struct vxc_slice filter; /* data == NULL: the whole object */
-    enum vxc_watch_detail detail;
+    enum vxc_watch_old_value_mode detail;
     uint64_t since_ms;
 };
 
@@ -60,7 +60,7 @@ static uint64_t resident_bytes(const struct vxc_topic *topic)
     return topic->name.size + (topic->object != NULL ? topic->object->name.size : 0);
 }
 
-static bool is_address(const struct vxc_topic *topic)
+static bool is_single_address_topic(const struct vxc_topic *topic)
 {
     return topic->kind == VXC_WATCH_REGISTRATIONS && topic->object != NULL;
 }
@@ -82,16 +82,16 @@ static void attach(struct vxc_fsm *fsm, uint64_t session, uint64_t id, const str
     watch->detail = row->detail;
     watch->topic =
         vxc_topic_acquire(&set->topics, row->kind, row->namespace_id, row->name, row->filter);
-    vxc_topic_object(watch->topic)->since_ms = row->since_ms;
+    vxc_topic_of_whole_object(watch->topic)->since_ms = row->since_ms;
     LIST_INSERT_HEAD(&watch->topic->watches, watch, of_topic);
     LIST_INSERT_HEAD(&session_watches->list, watch, of_session);
     HASH_ADD(hh, set->by_id, id, sizeof watch->id, watch);
     watch->topic->old_value_watches += watch->detail == VXC_DETAIL_OLD_VALUE;
     set->old_value_watches += watch->detail == VXC_DETAIL_OLD_VALUE;
-    session_watches->address_count += is_address(watch->topic);
+    session_watches->address_count += is_single_address_topic(watch->topic);
     set->name_bytes += resident_bytes(watch->topic);
     if (session_watches->subscriber != NULL) {
-        vxc_feed_attach(session_watches->subscriber, watch);
+        vxc_feed_attach_watch(session_watches->subscriber, watch);
     }
 }
 
@@ -101,7 +101,7 @@ static void mute(struct vxc_watch *watch)
         watch->muted = true;
         LIST_REMOVE(watch, of_topic);
         watch->topic->old_value_watches -= watch->detail == VXC_DETAIL_OLD_VALUE;
-        vxc_feed_detach(watch);
+        vxc_feed_detach_watch(watch);
     }
 }
 
@@ -123,7 +123,7 @@ static void detach(struct vxc_fsm *fsm, struct vxc_watch *watch)
     LIST_REMOVE(watch, of_session);
     HASH_DELETE(hh, set->by_id, watch);
     set->old_value_watches -= watch->detail == VXC_DETAIL_OLD_VALUE;
-    session_watches->address_count -= is_address(watch->topic);
+    session_watches->address_count -= is_single_address_topic(watch->topic);
     session_watches->removals++;
     set->name_bytes -= resident_bytes(watch->topic);
     vxc_topic_release(&set->topics, watch->topic);
@@ -135,8 +135,8 @@ static void detach(struct vxc_fsm *fsm, struct vxc_watch *watch)
 static void row_key(struct vxc_row_key *key, uint64_t session, uint64_t id)
 {
     vxc_row_key_begin(key);
-    vxc_row_key_u64(key, session);
-    vxc_row_key_u64(key, id);
+    vxc_row_key_append_u64(key, session);
+    vxc_row_key_append_u64(key, id);
 }
 
 static void write_row(struct vxc_fsm *fsm, const struct watch_row *row, struct vxc_slice key)
@@ -281,7 +281,8 @@ void vxc_watches_flush(struct vxc_fsm *fsm)
 
 /* ---- commands ---- */
 
-static int check_count(struct vxc_fsm *fsm, const struct vxc_command *command, const char **text)
+static int check_session_watch_limit(struct vxc_fsm *fsm, const struct vxc_command *command,
+                                     const char **text)
 {
     const bool separate =
         fsm->format >= VXC_FORMAT_DELTAS; /* address watches have their own limit */
@@ -298,7 +299,8 @@ static int check_count(struct vxc_fsm *fsm, const struct vxc_command *command, c
                : VXC_ELIMIT;
 }
 
-static int check_add(struct vxc_fsm *fsm, const struct vxc_command *command, const char **text)
+static int validate_watch_add(struct vxc_fsm *fsm, const struct vxc_command *command,
+                              const char **text)
 {
     bool has_key = command->key.data != NULL;
 
@@ -319,7 +321,7 @@ static int check_add(struct vxc_fsm *fsm, const struct vxc_command *command, con
         *text = "this kind of watch takes no key";
         return VXC_EINVAL;
     }
-    if (check_count(fsm, command, text) != 0) {
+    if (check_session_watch_limit(fsm, command, text) != 0) {
         return VXC_ELIMIT;
     }
     if (fsm->watches->name_bytes + command->name.size + command->key.size > WATCH_NAME_BYTES_MAX) {
@@ -330,7 +332,7 @@ static int check_add(struct vxc_fsm *fsm, const struct vxc_command *command, con
 }
 
 static void apply_add(struct vxc_fsm *fsm, const struct vxc_command *command,
-                      enum vxc_watch_detail detail, struct vxc_result *result)
+                      enum vxc_watch_old_value_mode detail, struct vxc_result *result)
 {
     struct watch_row row = {.added = {fsm->index, fsm->ordinal},
                             .namespace_id = command->namespace_id,
@@ -340,7 +342,7 @@ static void apply_add(struct vxc_fsm *fsm, const struct vxc_command *command,
                             .detail = detail};
     const int64_t usage = vxc_usage_cost(command->name.size + command->key.size);
     const char *text = NULL;
-    int rv = check_add(fsm, command, &text);
+    int rv = validate_watch_add(fsm, command, &text);
     struct vxc_row_key key;
     uint64_t id;
 
@@ -348,7 +350,7 @@ static void apply_add(struct vxc_fsm *fsm, const struct vxc_command *command,
         vxc_result_fail(result, rv, text);
         return;
     }
-    if (!vxc_usage_admit(fsm, command->namespace_id, usage, result)) {
+    if (!vxc_usage_check_growth(fsm, command->namespace_id, usage, result)) {
         return;
     }
     vxc_usage_adjust(fsm, command->namespace_id, usage);
@@ -364,7 +366,7 @@ static void apply_add(struct vxc_fsm *fsm, const struct vxc_command *command,
     attach(fsm, command->session, id, &row);
     row_key(&key, command->session, id);
     write_row(fsm, &row, vxc_row_key_slice(&key));
-    vxc_session_own(fsm, command->session, VXC_OWNED_WATCH, vxc_row_key_slice(&key));
+    vxc_session_add_owned_item(fsm, command->session, VXC_OWNED_WATCH, vxc_row_key_slice(&key));
     result->found = true;
     result->number = (int64_t)id;
 }
@@ -373,17 +375,17 @@ static void remove_watch(struct vxc_fsm *fsm, struct vxc_watch *watch)
 {
     struct vxc_watch_set *set = fsm->watches;
     uint64_t namespace_id = watch->topic->namespace_id;
-    bool had_stored_events = vxc_watch_has_stored_events(watch->topic->kind);
-    const struct vxc_topic *object = vxc_topic_object(watch->topic);
+    bool had_stored_events = vxc_watch_kind_stores_events_as_rows(watch->topic->kind);
+    const struct vxc_topic *object = vxc_topic_of_whole_object(watch->topic);
     struct vxc_slice no_name = {NULL, 0};
     struct vxc_row_key key;
 
     if (watch->topic->references == 1 && object->references == 1) { /* the object's last watch */
-        (void)vxc_vanished_remove(fsm, object->kind, namespace_id, object->name);
+        (void)vxc_emptied_transient_forget(fsm, object->kind, namespace_id, object->name);
     }
     row_key(&key, watch->session, watch->id);
     vxc_table_del(fsm->table, VXC_DB_WATCHES, vxc_row_key_slice(&key));
-    vxc_session_disown(fsm, watch->session, VXC_OWNED_WATCH, vxc_row_key_slice(&key));
+    vxc_session_remove_owned_item(fsm, watch->session, VXC_OWNED_WATCH, vxc_row_key_slice(&key));
     vxc_usage_adjust(fsm, namespace_id, -vxc_usage_cost(resident_bytes(watch->topic)));
     detach(fsm, watch);
     if (had_stored_events && !vxc_is_watched(fsm, VXC_WATCH_MEMBERS, namespace_id, no_name) &&
@@ -392,7 +394,7 @@ static void remove_watch(struct vxc_fsm *fsm, struct vxc_watch *watch)
     }
 }
 
-void vxc_watch_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key)
+void vxc_watch_remove_owned(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key)
 {
     struct vxc_watch *watch;
 
@@ -477,7 +479,7 @@ void vxc_watch_query(struct vxc_fsm *fsm, const struct vxc_command *query,
     }
     vxc_row_key_begin(&source.prefix);
     if (query->session != 0) {
-        vxc_row_key_u64(&source.prefix, query->session);
+        vxc_row_key_append_u64(&source.prefix, query->session);
     }
     vxc_page_read_rows(fsm, &source, query->key, query->b, NULL, result);
 }

@@ -62,7 +62,7 @@ static struct vxc_event_record *record_event(struct vxc_fsm *fsm, struct vxc_eve
     return record;
 }
 
-static void finish_event(struct vxc_fsm *fsm, struct vxc_event_record *record)
+static void run_hook_and_release_record(struct vxc_fsm *fsm, struct vxc_event_record *record)
 {
     if (fsm->hooks.on_event != NULL) {
         fsm->hooks.on_event(fsm->hooks.data, &record->event);
@@ -84,8 +84,8 @@ static void limit_old_value(struct vxc_fsm *fsm, struct vxc_event *event)
         set->feed.stats.bytes + event->old_value.size <= set->feed.old_value_bytes_max;
     bool wanted = false;
 
-    for (struct vxc_topic *topic = vxc_topic_next(&set->topics, event, NULL); topic != NULL;
-         topic = vxc_topic_next(&set->topics, event, topic)) {
+    for (struct vxc_topic *topic = vxc_topic_next_matching_event(&set->topics, event, NULL);
+         topic != NULL; topic = vxc_topic_next_matching_event(&set->topics, event, topic)) {
         if (topic->old_value_watches > 0) {
             wanted = true;
             topic->old_value_lost_index = fits ? topic->old_value_lost_index : fsm->index;
@@ -113,8 +113,8 @@ void vxc_watch_notify(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_eve
          * needs all later events. */
         record = record_event(fsm, event);
     }
-    for (struct vxc_topic *topic = vxc_topic_next(&set->topics, event, NULL); topic != NULL;
-         topic = vxc_topic_next(&set->topics, event, topic)) {
+    for (struct vxc_topic *topic = vxc_topic_next_matching_event(&set->topics, event, NULL);
+         topic != NULL; topic = vxc_topic_next_matching_event(&set->topics, event, topic)) {
         if (!LIST_EMPTY(&topic->watches)) {
             record = record != NULL ? record : record_event(fsm, event);
             vxc_feed_publish(fsm, &topic->chain, record);
@@ -123,12 +123,12 @@ void vxc_watch_notify(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_eve
     if (record == NULL) {
         return;
     }
-    if (vxc_watch_has_stored_events(event->kind)) {
+    if (vxc_watch_kind_stores_events_as_rows(event->kind)) {
         vxc_event_rows_add(fsm, &set->rows, record);
     } else {
         add_to_ring(fsm, record);
     }
-    finish_event(fsm, record);
+    run_hook_and_release_record(fsm, record);
 }
 
 void vxc_session_notify(struct vxc_fsm *fsm, uint64_t id, struct vxc_event *event)
@@ -140,13 +140,13 @@ void vxc_session_notify(struct vxc_fsm *fsm, uint64_t id, struct vxc_event *even
     event->session = id;
     record = record_event(fsm, event);
     if (session != NULL) {
-        vxc_session_set_notified(fsm, session, fsm->index);
+        vxc_session_set_last_event_index(fsm, session, fsm->index);
         add_to_ring(fsm, record);
     }
     if (session != NULL && vxc_session_watches(session)->subscriber != NULL) {
-        vxc_feed_publish_to(vxc_session_watches(session)->subscriber, record);
+        vxc_feed_publish_to_subscriber(vxc_session_watches(session)->subscriber, record);
     }
-    finish_event(fsm, record);
+    run_hook_and_release_record(fsm, record);
 }
 
 void vxc_session_notify_end(struct vxc_fsm *fsm, uint64_t session,
@@ -156,8 +156,8 @@ void vxc_session_notify_end(struct vxc_fsm *fsm, uint64_t session,
         record_event(fsm, &(struct vxc_event){.type = type, .session = session});
 
     if (subscriber != NULL) {
-        vxc_feed_publish_to(subscriber, record);
-        vxc_feed_orphan(subscriber);
+        vxc_feed_publish_to_subscriber(subscriber, record);
+        vxc_subscriber_on_session_freed(subscriber);
     }
-    finish_event(fsm, record);
+    run_hook_and_release_record(fsm, record);
 }

@@ -16,7 +16,7 @@
 #include <stdlib.h>
 
 /* Where missed events are read from: the in-memory ring, or the event rows of one namespace. */
-struct source {
+struct event_source {
     bool is_ring;
     uint64_t namespace_id;
     uint64_t needed_after;          /* the session needs the events after this index */
@@ -35,7 +35,7 @@ struct vxc_watch_replay {
     uint64_t session;
     uint32_t removals;             /* the session's count of removed watches at the start */
     struct vxc_event_position end; /* events from here on arrive through the feed */
-    struct source *sources;
+    struct event_source *sources;
     size_t source_count;
     struct replay_watch *watches; /* the session's watches; sorted at the first event */
     size_t watch_count;
@@ -46,20 +46,21 @@ struct vxc_watch_replay {
     size_t recipient_next;
 };
 
-static uint64_t complete_after(const struct vxc_watch_replay *replay, const struct source *source)
+static uint64_t source_last_dropped_index(const struct vxc_watch_replay *replay,
+                                          const struct event_source *source)
 {
     const struct vxc_watch_set *set = replay->fsm->watches;
 
     return source->is_ring ? set->ring.complete_after
-                           : vxc_event_rows_complete_after(&set->rows, source->namespace_id);
+                           : vxc_event_rows_last_dropped_index(&set->rows, source->namespace_id);
 }
 
 /* ---- starting ---- */
 
-static void require_source(struct vxc_watch_replay *replay, bool is_ring, uint64_t namespace_id,
-                           uint64_t after)
+static void add_or_extend_event_source(struct vxc_watch_replay *replay, bool is_ring,
+                                       uint64_t namespace_id, uint64_t after)
 {
-    struct source *source = replay->sources;
+    struct event_source *source = replay->sources;
 
     while (source < replay->sources + replay->source_count &&
            (source->is_ring != is_ring || source->namespace_id != namespace_id)) {
@@ -69,7 +70,7 @@ static void require_source(struct vxc_watch_replay *replay, bool is_ring, uint64
         replay->sources =
             vxc_must_realloc(replay->sources, ++replay->source_count, sizeof *replay->sources);
         source = &replay->sources[replay->source_count - 1];
-        *source = (struct source){is_ring, namespace_id, .needed_after = after};
+        *source = (struct event_source){is_ring, namespace_id, .needed_after = after};
     }
     source->needed_after = vxc_min_u64(source->needed_after, after);
 }
@@ -86,14 +87,15 @@ static bool add_watches(struct vxc_watch_replay *replay, struct vxc_session *ses
     replay->recipients = vxc_must_calloc(count, sizeof *replay->recipients);
     for (const struct vxc_watch *watch = LIST_FIRST(&vxc_session_watches(session)->list);
          watch != NULL; watch = LIST_NEXT(watch, of_session)) {
-        const bool is_ring = !vxc_watch_has_stored_events(watch->topic->kind);
+        const bool is_ring = !vxc_watch_kind_stores_events_as_rows(watch->topic->kind);
         const uint64_t before = watch->added.index == 0 ? 0 : watch->added.index - 1;
         const uint64_t after = vxc_max_u64(before, last_index);
 
         vxc_check(replay->watch_count < count);
         replay->watches[replay->watch_count++] =
             (struct replay_watch){watch->topic->hash, watch->id};
-        require_source(replay, is_ring, is_ring ? 0 : watch->topic->namespace_id, after);
+        add_or_extend_event_source(replay, is_ring, is_ring ? 0 : watch->topic->namespace_id,
+                                   after);
         complete =
             complete && watch->topic->history.expired_index <= after &&
             (watch->detail != VXC_DETAIL_OLD_VALUE || watch->topic->old_value_lost_index <= after);
@@ -114,16 +116,16 @@ int vxc_watch_replay_create(struct vxc_fsm *fsm, struct vxc_session *session, ui
     replay->end = (struct vxc_event_position){fsm->applied_index + 1, fsm->ordinal};
     fsm->watches->replays++;
     complete = add_watches(replay, session, last_index) && complete;
-    if (vxc_session_notified_index(session) > last_index) {
-        require_source(replay, true, 0, last_index);
+    if (vxc_session_last_event_index(session) > last_index) {
+        add_or_extend_event_source(replay, true, 0, last_index);
         complete = complete && vxc_session_watches(session)->history.expired_index <= last_index;
     }
     for (size_t i = 0; i < replay->source_count; i++) {
-        struct source *source = &replay->sources[i];
+        struct event_source *source = &replay->sources[i];
 
         source->from = (struct vxc_event_position){
             source->needed_after + 1, source->is_ring && VXC_PLANTED(lost_watch_event)};
-        source->complete_after = complete_after(replay, source);
+        source->complete_after = source_last_dropped_index(replay, source);
         complete = complete && source->complete_after <= source->needed_after;
     }
     complete = complete || VXC_PLANTED(resync_not_told);
@@ -211,8 +213,9 @@ static void find_recipients(struct vxc_watch_replay *replay)
         qsort(replay->watches, replay->watch_count, sizeof *replay->watches, compare_u64);
         replay->sorted = true;
     }
-    for (const struct vxc_topic *topic = vxc_topic_next(topics, event, NULL); topic != NULL;
-         topic = all_keys ? NULL : vxc_topic_next(topics, event, topic)) {
+    for (const struct vxc_topic *topic = vxc_topic_next_matching_event(topics, event, NULL);
+         topic != NULL;
+         topic = all_keys ? NULL : vxc_topic_next_matching_event(topics, event, topic)) {
         add_recipients(replay, topic, all_keys);
     }
     qsort(replay->recipients, replay->recipient_count, sizeof *replay->recipients, compare_u64);
@@ -221,10 +224,10 @@ static void find_recipients(struct vxc_watch_replay *replay)
 /* ---- reading ---- */
 
 /* Finds the next event of a source. Returns false if it may have been dropped. */
-static bool find_next_event(struct vxc_watch_replay *replay, struct source *source)
+static bool find_next_event(struct vxc_watch_replay *replay, struct event_source *source)
 {
     struct vxc_watch_set *set = replay->fsm->watches;
-    const uint64_t now = complete_after(replay, source);
+    const uint64_t now = source_last_dropped_index(replay, source);
 
     if (source->next != NULL || !vxc_event_is_before(source->from, replay->end)) {
         return true;
@@ -247,10 +250,10 @@ static bool find_next_event(struct vxc_watch_replay *replay, struct source *sour
 /* Reads the next event, merging the sources by position. */
 static enum vxc_feed_status read_next(struct vxc_watch_replay *replay)
 {
-    struct source *first = NULL;
+    struct event_source *first = NULL;
 
     for (size_t i = 0; i < replay->source_count; i++) {
-        struct source *source = &replay->sources[i];
+        struct event_source *source = &replay->sources[i];
 
         if (!find_next_event(replay, source)) {
             return VXC_FEED_LOST;
@@ -274,9 +277,9 @@ static enum vxc_feed_status read_next(struct vxc_watch_replay *replay)
 }
 
 /* A replay fails otherwise, because a removed watch's missed events cannot be identified. */
-static bool has_all_watches(const struct vxc_watch_replay *replay)
+static bool no_watch_was_removed(const struct vxc_watch_replay *replay)
 {
-    struct vxc_session *session = vxc_session_find_open(replay->fsm, replay->session);
+    struct vxc_session *session = vxc_session_find_unmarked(replay->fsm, replay->session);
 
     return session != NULL && vxc_session_watches(session)->removals == replay->removals;
 }
@@ -285,7 +288,7 @@ enum vxc_feed_status vxc_watch_replay_peek(struct vxc_watch_replay *replay,
                                            struct vxc_event_record **record,
                                            const struct vxc_watch **watch)
 {
-    if (!has_all_watches(replay)) {
+    if (!no_watch_was_removed(replay)) {
         return VXC_FEED_LOST;
     }
     if (replay->recipient_next == replay->recipient_count) {

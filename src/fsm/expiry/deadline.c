@@ -39,10 +39,10 @@ static void row_key_of(unsigned format, struct vxc_deadline deadline, struct vxc
 {
     vxc_row_key_begin(key);
     if (format >= VXC_FORMAT_EXPIRY && deadline.kind == VXC_DEADLINE_LOCK_WAIT) {
-        vxc_row_key_u64(key, 0);
+        vxc_row_key_append_u64(key, 0);
     }
-    vxc_row_key_u64(key, deadline.due_ms);
-    vxc_row_key_u8(key, (uint8_t)deadline.kind);
+    vxc_row_key_append_u64(key, deadline.due_ms);
+    vxc_row_key_append_u8(key, (uint8_t)deadline.kind);
     vxc_check(deadline.row.size <= sizeof key->data - key->size);
     if (deadline.row.size != 0) {
         memcpy(key->data + key->size, deadline.row.data, deadline.row.size);
@@ -98,7 +98,7 @@ void vxc_deadline_add(struct vxc_fsm *fsm, uint64_t due_ms, enum vxc_deadline_ki
 static void remove_row(struct vxc_fsm *fsm, struct vxc_slice key, uint64_t size)
 {
     vxc_check(fsm->deadline_count > 0);
-    vxc_expired_on_removed(fsm, key, size);
+    vxc_expired_backlog_on_deadline_removed(fsm, key, size);
     vxc_table_del(fsm->table, VXC_DB_DEADLINES, key);
     fsm->deadline_count--;
     fsm->meta_dirty = true;
@@ -118,7 +118,7 @@ void vxc_deadline_remove(struct vxc_fsm *fsm, uint64_t due_ms, enum vxc_deadline
 
 /* ---- scans ---- */
 
-static struct vxc_table_scan *scan_blocking_deadlines(struct vxc_fsm *fsm)
+static struct vxc_table_scan *scan_deadlines_that_hold_back_time(struct vxc_fsm *fsm)
 {
     static const uint8_t zero[DUE_SIZE];
     const struct vxc_slice prefix =
@@ -132,48 +132,49 @@ struct vxc_table_scan *vxc_deadlines_scan(struct vxc_fsm *fsm, uint64_t from_ms)
     struct vxc_row_key from;
 
     vxc_row_key_begin(&from);
-    vxc_row_key_u64(&from, vxc_max_u64(from_ms, 1));
+    vxc_row_key_append_u64(&from, vxc_max_u64(from_ms, 1));
     return vxc_table_scan_open(fsm->table, VXC_DB_DEADLINES, vxc_slice(NULL, 0),
                                vxc_row_key_slice(&from), false);
 }
 
-struct vxc_table_scan *vxc_deadlines_scan_run(struct vxc_fsm *fsm, uint64_t due_ms, uint64_t map,
-                                              uint64_t generation)
+struct vxc_table_scan *vxc_deadlines_scan_map_at_time(struct vxc_fsm *fsm, uint64_t due_ms,
+                                                      uint64_t map, uint64_t generation)
 {
     struct vxc_row_key prefix;
 
     row_key_of(fsm->format, (struct vxc_deadline){.due_ms = due_ms, .kind = VXC_DEADLINE_MAP_ENTRY},
                &prefix);
-    vxc_row_key_u64(&prefix, map);
-    vxc_row_key_u64(&prefix, generation);
+    vxc_row_key_append_u64(&prefix, map);
+    vxc_row_key_append_u64(&prefix, generation);
     return vxc_table_scan_open(fsm->table, VXC_DB_DEADLINES, vxc_row_key_slice(&prefix),
                                vxc_row_key_slice(&prefix), false);
 }
 
 /* Opens a scan of the next (time, map, generation) that an EXPIRE command lists; *rows is how many
  * to remove. */
-static struct vxc_table_scan *scan_next_run(struct vxc_fsm *fsm, struct vxc_reader *runs,
-                                            uint64_t *rows)
+static struct vxc_table_scan *scan_next_expire_batch(struct vxc_fsm *fsm, struct vxc_reader *runs,
+                                                     uint64_t *rows)
 {
     const uint64_t due_ms = vxc_reader_u64(runs);
     const uint64_t map = vxc_reader_u64(runs);
     const uint64_t generation = vxc_reader_u64(runs);
 
     *rows = vxc_reader_u32(runs);
-    return vxc_deadlines_scan_run(fsm, due_ms, map, generation);
+    return vxc_deadlines_scan_map_at_time(fsm, due_ms, map, generation);
 }
 
-static bool has_passed(struct vxc_fsm *fsm, const struct vxc_deadline *deadline)
+static bool is_ready_to_reap(struct vxc_fsm *fsm, const struct vxc_deadline *deadline)
 {
     /* From format 7 on, removing an entry sends its expiry event if still unsent. */
     return deadline->kind == VXC_DEADLINE_MAP_ENTRY && fsm->format < VXC_FORMAT_MARKS
-               ? vxc_horizon_covers(fsm, deadline->due_ms, deadline->row)
+               ? vxc_expiry_horizon_has_passed(fsm, deadline->due_ms, deadline->row)
                : deadline->due_ms <= fsm->stamp_ms;
 }
 
 /* Copies up to `rows` keys that are due into fsm->work, because reaping changes rows and cannot run
  * within the scan. Closes the scan, and returns the time of its next row or UINT64_MAX. */
-static uint64_t collect_due(struct vxc_fsm *fsm, struct vxc_table_scan *scan, uint64_t rows)
+static uint64_t collect_due_deadlines(struct vxc_fsm *fsm, struct vxc_table_scan *scan,
+                                      uint64_t rows)
 {
     struct vxc_deadline deadline;
     struct vxc_slice key, body;
@@ -181,7 +182,7 @@ static uint64_t collect_due(struct vxc_fsm *fsm, struct vxc_table_scan *scan, ui
 
     vxc_buffer_clear(&fsm->work);
     while (vxc_table_scan_next(scan, &key, &body) && vxc_deadline_read(fsm, key, &deadline)) {
-        if (!has_passed(fsm, &deadline) || rows-- == 0) {
+        if (!is_ready_to_reap(fsm, &deadline) || rows-- == 0) {
             next_ms = deadline.due_ms;
             break;
         }
@@ -193,21 +194,21 @@ static uint64_t collect_due(struct vxc_fsm *fsm, struct vxc_table_scan *scan, ui
 
 static uint64_t first_due_ms(struct vxc_fsm *fsm, struct vxc_table_scan *scan)
 {
-    return collect_due(fsm, scan, 0);
+    return collect_due_deadlines(fsm, scan, 0);
 }
 
 void vxc_deadlines_load(struct vxc_fsm *fsm)
 {
     fsm->next_expiry_ms = fsm->uncounted_ms = UINT64_MAX;
-    fsm->next_due_ms = first_due_ms(fsm, scan_blocking_deadlines(fsm));
+    fsm->next_due_ms = first_due_ms(fsm, scan_deadlines_that_hold_back_time(fsm));
     if (fsm->format >= VXC_FORMAT_EXPIRY) {
         fsm->uncounted_ms = first_due_ms(fsm, vxc_deadlines_scan(fsm, 0));
         fsm->next_expiry_ms = first_due_ms(fsm, vxc_deadlines_scan(fsm, fsm->stamp_ms + 1));
-        vxc_horizon_load(fsm);
+        vxc_expiry_horizon_load(fsm);
     }
 }
 
-bool vxc_deadlines_migrate(struct vxc_fsm *fsm, struct vxc_row_key *waiter)
+bool vxc_deadlines_migrate_next_waiter(struct vxc_fsm *fsm, struct vxc_row_key *waiter)
 {
     struct vxc_table_scan *scan = vxc_table_scan_open(
         fsm->table, VXC_DB_LOCKS, vxc_slice_of_string("w"), vxc_row_key_slice(waiter), true);
@@ -238,7 +239,7 @@ bool vxc_deadlines_migrate(struct vxc_fsm *fsm, struct vxc_row_key *waiter)
 
 /* ---- reaping ---- */
 
-static void reap_collected(struct vxc_fsm *fsm)
+static void reap_collected_deadlines(struct vxc_fsm *fsm)
 {
     struct vxc_slice rest = vxc_buffer_slice(&fsm->work);
     struct vxc_deadline deadline;
@@ -268,9 +269,9 @@ static void reap_collected(struct vxc_fsm *fsm)
 static void reap_map_entries(struct vxc_fsm *fsm)
 {
     const uint64_t next_ms =
-        collect_due(fsm, vxc_deadlines_scan(fsm, 0), VXC_EXPIRY_ROWS_PER_ENTRY);
+        collect_due_deadlines(fsm, vxc_deadlines_scan(fsm, 0), VXC_EXPIRY_ROWS_PER_ENTRY);
 
-    reap_collected(fsm);
+    reap_collected_deadlines(fsm);
     if (next_ms > fsm->stamp_ms) {
         fsm->uncounted_ms = next_ms;
     }
@@ -279,18 +280,19 @@ static void reap_map_entries(struct vxc_fsm *fsm)
 void vxc_deadlines_reap(struct vxc_fsm *fsm, uint8_t entry_flags)
 {
     if (fsm->stamp_ms >= fsm->next_due_ms) {
-        fsm->next_due_ms = collect_due(fsm, scan_blocking_deadlines(fsm), VXC_REAP_ROWS_PER_ENTRY);
-        reap_collected(fsm);
+        fsm->next_due_ms = collect_due_deadlines(fsm, scan_deadlines_that_hold_back_time(fsm),
+                                                 VXC_REAP_ROWS_PER_ENTRY);
+        reap_collected_deadlines(fsm);
     }
     fsm->time_ms = vxc_max_u64(fsm->time_ms, vxc_min_u64(fsm->next_due_ms, fsm->stamp_ms));
-    vxc_horizon_advance(fsm, entry_flags);
-    if ((entry_flags & VXC_ENTRY_DEFERS_EXPIRY) == 0 && vxc_fsm_has_expired(fsm)) {
+    vxc_expiry_horizon_advance(fsm, entry_flags);
+    if ((entry_flags & VXC_ENTRY_DEFERS_EXPIRY) == 0 && vxc_fsm_has_expired_rows(fsm)) {
         reap_map_entries(fsm);
     }
 }
 
-void vxc_deadlines_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
-                         struct vxc_result *result)
+void vxc_deadlines_apply_expire(struct vxc_fsm *fsm, const struct vxc_command *command,
+                                struct vxc_result *result)
 {
     struct vxc_reader runs = vxc_reader(command->value);
     uint64_t left = VXC_REAP_ROWS_PER_ENTRY;
@@ -301,12 +303,12 @@ void vxc_deadlines_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
     }
     while (left > 0 && vxc_reader_left(&runs) > 0) {
         uint64_t rows;
-        struct vxc_table_scan *scan = scan_next_run(fsm, &runs, &rows);
+        struct vxc_table_scan *scan = scan_next_expire_batch(fsm, &runs, &rows);
 
         rows = vxc_min_u64(left, rows);
         /* the next due time is not needed: the backlog has counted those rows */
-        (void)collect_due(fsm, scan, rows);
-        reap_collected(fsm);
+        (void)collect_due_deadlines(fsm, scan, rows);
+        reap_collected_deadlines(fsm);
         left -= rows;
     }
     if (command->a == 1) {
@@ -318,8 +320,8 @@ void vxc_deadlines_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
 
 /* Checks up to `count` deadlines after *last, which is empty at the start and the end. Removes at
  * most `removals_max` obsolete ones and returns their number. */
-static uint32_t sweep(struct vxc_fsm *fsm, struct vxc_row_key *last, uint32_t count,
-                      uint32_t removals_max)
+static uint32_t sweep_obsolete_deadlines(struct vxc_fsm *fsm, struct vxc_row_key *last,
+                                         uint32_t count, uint32_t removals_max)
 {
     struct vxc_table_scan *scan = vxc_table_scan_open(
         fsm->table, VXC_DB_DEADLINES, vxc_slice(NULL, 0), vxc_row_key_slice(last), last->size != 0);
@@ -335,7 +337,7 @@ static uint32_t sweep(struct vxc_fsm *fsm, struct vxc_row_key *last, uint32_t co
         vxc_row_key_set(last, key);
         if (vxc_deadline_decode(vxc_row_key_slice(last), &deadline) &&
             deadline.kind == VXC_DEADLINE_MAP_ENTRY &&
-            !vxc_map_entry_is_current(fsm, deadline.row)) {
+            !vxc_map_entry_is_in_live_generation(fsm, deadline.row)) {
             remove_row(fsm, vxc_row_key_slice(last), 0);
             removed++;
         }
@@ -350,7 +352,7 @@ static struct vxc_slice sweep_position_key(void)
     return vxc_slice_of_string("d");
 }
 
-void vxc_deadlines_sweep(struct vxc_fsm *fsm, uint32_t count)
+void vxc_deadlines_sweep_obsolete(struct vxc_fsm *fsm, uint32_t count)
 {
     struct vxc_row_key last = {0};
     struct vxc_slice body;
@@ -359,7 +361,7 @@ void vxc_deadlines_sweep(struct vxc_fsm *fsm, uint32_t count)
         body.size != 0 && body.size <= sizeof last.data) {
         vxc_row_key_set(&last, body);
     }
-    (void)sweep(fsm, &last, count, UINT32_MAX);
+    (void)sweep_obsolete_deadlines(fsm, &last, count, UINT32_MAX);
     vxc_table_put(fsm->table, VXC_DB_CLUSTER, sweep_position_key(), vxc_row_key_slice(&last),
                   vxc_slice(NULL, 0));
 }
@@ -396,8 +398,8 @@ bool vxc_deadlines_reclaim(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t 
     struct vxc_row_key last;
 
     vxc_row_key_set(&last, mark->cursor);
-    const uint64_t removed =
-        sweep(fsm, &last, VXC_MARK_STEP_ITEMS * SWEEP_ROWS_PER_ITEM, VXC_MARK_STEP_ITEMS);
+    const uint64_t removed = sweep_obsolete_deadlines(
+        fsm, &last, VXC_MARK_STEP_ITEMS * SWEEP_ROWS_PER_ITEM, VXC_MARK_STEP_ITEMS);
 
     *items += VXC_MARK_STEP_ITEMS;
     mark->rows = vxc_max_u64(mark->rows - vxc_min_u64(mark->rows, removed), mark->id);
@@ -411,7 +413,7 @@ bool vxc_deadlines_reclaim(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t 
     return mark->rows == 0;
 }
 
-void vxc_deadlines_enable_marks(struct vxc_fsm *fsm)
+void vxc_deadlines_migrate_to_format_7(struct vxc_fsm *fsm)
 {
     struct vxc_slice body;
 
@@ -443,10 +445,11 @@ void vxc_deadlines_prefetch_entry(struct vxc_prefetch_step *step, const struct v
     struct vxc_fsm *fsm = step->fsm;
 
     if (head->stamp_ms >= fsm->next_due_ms) {
-        prefetch_due(step, scan_blocking_deadlines(fsm), VXC_REAP_ROWS_PER_ENTRY, head->stamp_ms);
+        prefetch_due(step, scan_deadlines_that_hold_back_time(fsm), VXC_REAP_ROWS_PER_ENTRY,
+                     head->stamp_ms);
     }
-    if ((head->flags & VXC_ENTRY_DEFERS_EXPIRY) == 0 && vxc_fsm_is_cold(fsm) &&
-        (head->stamp_ms >= fsm->next_expiry_ms || vxc_fsm_has_expired(fsm))) {
+    if ((head->flags & VXC_ENTRY_DEFERS_EXPIRY) == 0 && vxc_fsm_has_stalled_recently(fsm) &&
+        (head->stamp_ms >= fsm->next_expiry_ms || vxc_fsm_has_expired_rows(fsm))) {
         prefetch_due(step, vxc_deadlines_scan(fsm, 0), VXC_EXPIRY_ROWS_PER_ENTRY, head->stamp_ms);
     }
 }
@@ -459,7 +462,7 @@ void vxc_deadlines_prefetch_command(struct vxc_prefetch_step *step,
     while (!step->is_stopped && step->item < VXC_REAP_ROWS_PER_ENTRY &&
            vxc_reader_left(&runs) >= RUN_SIZE) {
         uint64_t rows;
-        struct vxc_table_scan *scan = scan_next_run(step->fsm, &runs, &rows);
+        struct vxc_table_scan *scan = scan_next_expire_batch(step->fsm, &runs, &rows);
 
         prefetch_due(step, scan, rows, step->fsm->stamp_ms);
     }

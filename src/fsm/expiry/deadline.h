@@ -21,26 +21,26 @@ bool vxc_deadline_read(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_dea
 struct vxc_table_scan *vxc_deadlines_scan(struct vxc_fsm *fsm, uint64_t from_ms);
 
 /* Scans the deadlines of one map generation that are due in one millisecond (a "run"). */
-struct vxc_table_scan *vxc_deadlines_scan_run(struct vxc_fsm *fsm, uint64_t due_ms, uint64_t map,
-                                              uint64_t generation);
+struct vxc_table_scan *vxc_deadlines_scan_map_at_time(struct vxc_fsm *fsm, uint64_t due_ms,
+                                                      uint64_t map, uint64_t generation);
 
 /* Finds the earliest deadlines, at startup or after migrating to format 6. */
 void vxc_deadlines_load(struct vxc_fsm *fsm);
 
 /* Migrates the deadline of the next waiter after *waiter (initially empty) to format 6. False if
  * none remains. */
-bool vxc_deadlines_migrate(struct vxc_fsm *fsm, struct vxc_row_key *waiter);
+bool vxc_deadlines_migrate_next_waiter(struct vxc_fsm *fsm, struct vxc_row_key *waiter);
 
 /* Called at the start of a log entry: advances fsm->time_ms toward fsm->stamp_ms, and processes the
  * deadlines that are due. */
 void vxc_deadlines_reap(struct vxc_fsm *fsm, uint8_t entry_flags);
 
-void vxc_deadlines_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
-                         struct vxc_result *result);
+void vxc_deadlines_apply_expire(struct vxc_fsm *fsm, const struct vxc_command *command,
+                                struct vxc_result *result);
 
 /* Before format 7: checks the next `count` deadlines, in rotation, and removes the obsolete ones,
  * whose maps were cleared or destroyed. */
-void vxc_deadlines_sweep(struct vxc_fsm *fsm, uint32_t count);
+void vxc_deadlines_sweep_obsolete(struct vxc_fsm *fsm, uint32_t count);
 
 /* From format 7 on: records in a mark that up to `rows` deadlines belong to cleared or destroyed
  * maps. A sweep of all deadlines removes them. */
@@ -48,6 +48,6 @@ void vxc_deadlines_mark_obsolete(struct vxc_fsm *fsm, uint64_t rows);
 /* A sweep reads all deadlines. If few are obsolete, it is delayed in proportion to their total. */
 struct vxc_mark;
 bool vxc_deadlines_sweep_is_due(const struct vxc_fsm *fsm, const struct vxc_mark *mark);
-void vxc_deadlines_enable_marks(struct vxc_fsm *fsm);
+void vxc_deadlines_migrate_to_format_7(struct vxc_fsm *fsm);
 
 #endif

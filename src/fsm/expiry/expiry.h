@@ -38,22 +38,23 @@ enum {
 /* Entries that are due and counted, but not yet removed. */
 uint64_t vxc_fsm_expired_rows(const struct vxc_fsm *fsm);
 /* Whether any expired rows may remain, counted or not. */
-bool vxc_fsm_has_expired(const struct vxc_fsm *fsm);
+bool vxc_fsm_has_expired_rows(const struct vxc_fsm *fsm);
 /* Whether due entries are waiting for their events or for the disk. */
 bool vxc_fsm_expiry_is_behind(const struct vxc_fsm *fsm);
 /* Whether the query could return an entry that is due by `time_ms` but awaits its expiry event. */
-bool vxc_fsm_query_is_late(struct vxc_fsm *fsm, const struct vxc_command *query, uint64_t time_ms);
+bool vxc_fsm_query_sees_overdue_entry(struct vxc_fsm *fsm, const struct vxc_command *query,
+                                      uint64_t time_ms);
 
-/* Cheap precheck for vxc_fsm_query_awaits_count(). */
-bool vxc_fsm_query_may_await_count(const struct vxc_fsm *fsm, uint16_t op);
+/* Cheap precheck for vxc_fsm_query_awaits_expired_count(). */
+bool vxc_fsm_op_may_await_expired_count(const struct vxc_fsm *fsm, uint16_t op);
 /* Whether the query must wait until expired entries are counted. If so, vxc_fsm_count_reclaimable()
  * will complete the count. */
-bool vxc_fsm_query_awaits_count(struct vxc_fsm *fsm, const struct vxc_command *query);
+bool vxc_fsm_query_awaits_expired_count(struct vxc_fsm *fsm, const struct vxc_command *query);
 
-/* Cheap precheck for vxc_fsm_scan_must_wait(): whether enough rows are absent. */
-bool vxc_fsm_scan_may_wait(const struct vxc_fsm *fsm, uint16_t op);
+/* Cheap precheck for vxc_fsm_scan_needs_more_turns(): whether enough rows are absent. */
+bool vxc_fsm_scan_may_need_more_turns(const struct vxc_fsm *fsm, uint16_t op);
 /* Skips some of the expired or marked rows at the start of the query's page. True if more may
  * follow, so the query should wait. */
-bool vxc_fsm_scan_must_wait(struct vxc_fsm *fsm, const struct vxc_command *query);
+bool vxc_fsm_scan_needs_more_turns(struct vxc_fsm *fsm, const struct vxc_command *query);
 
 #endif

@@ -179,12 +179,12 @@ void vxc_marks_flush(struct vxc_fsm *fsm)
 
 /* ---- changes ---- */
 
-void vxc_fsm_limit_removal(struct vxc_fsm *fsm, uint64_t items)
+void vxc_fsm_set_removal_items_max(struct vxc_fsm *fsm, uint64_t items)
 {
     fsm->removal_items_max = items;
 }
 
-bool vxc_removal_try_charge(struct vxc_fsm *fsm, uint64_t items)
+bool vxc_try_charge_removal_budget(struct vxc_fsm *fsm, uint64_t items)
 {
     if (fsm->format < VXC_FORMAT_MARKS || VXC_PLANTED(removal_is_unbounded)) {
         return true;
@@ -247,7 +247,7 @@ struct vxc_mark *vxc_mark_add(struct vxc_fsm *fsm, enum vxc_mark_kind kind,
     }
     mark->namespace_id = namespace_id;
     mark->id = fsm->next_id;
-    mark->version = vxc_fsm_version(fsm) + 1;
+    mark->version = vxc_fsm_current_row_version(fsm) + 1;
     mark->stage = 0;
     vxc_mark_set_cursor(fsm, mark, vxc_slice(NULL, 0));
     if (kind != VXC_MARK_DEADLINES && !VXC_PLANTED(mark_covers_later_write)) {

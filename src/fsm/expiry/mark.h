@@ -47,7 +47,7 @@ struct vxc_mark {
     struct vxc_slice subject; /* suffix of the key */
     uint64_t namespace_id;
     uint64_t id;      /* covers objects and sessions with lower ids */
-    uint64_t version; /* covers other rows with lower versions (vxc_fsm_version) */
+    uint64_t version; /* covers other rows with lower versions (vxc_fsm_current_row_version) */
     uint64_t rows;    /* upper bound on the remaining rows; 0 if unknown */
     uint8_t flags;
     uint8_t stage;           /* removal progress, defined by each kind */
@@ -80,14 +80,14 @@ static inline bool vxc_marks_exist(const struct vxc_fsm *fsm, enum vxc_mark_kind
 
 /* The version for a row written now. It is the log index, or higher if this entry has added a mark,
  * so that the mark does not cover the new row. */
-static inline uint64_t vxc_fsm_version(const struct vxc_fsm *fsm)
+static inline uint64_t vxc_fsm_current_row_version(const struct vxc_fsm *fsm)
 {
     return fsm->index > fsm->version_min ? fsm->index : fsm->version_min;
 }
 
 /* Whether the log entry's removal budget allows deleting `items` at once; if so, deducts them.
  * Otherwise the command must add a mark instead. */
-bool vxc_removal_try_charge(struct vxc_fsm *fsm, uint64_t items);
+bool vxc_try_charge_removal_budget(struct vxc_fsm *fsm, uint64_t items);
 
 struct vxc_mark *vxc_mark_find(const struct vxc_fsm *fsm, enum vxc_mark_kind kind,
                                struct vxc_slice subject);
@@ -118,18 +118,18 @@ void vxc_mark_set_cursor(struct vxc_fsm *fsm, struct vxc_mark *mark, struct vxc_
 
 /* Does one removal step, in the module that owns the rows. Adds the number examined to *items, and
  * returns true when nothing is left. */
-typedef bool vxc_mark_step_cb(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t *items);
-vxc_mark_step_cb vxc_names_reclaim;
-vxc_mark_step_cb vxc_values_reclaim;
-vxc_mark_step_cb vxc_sessions_reclaim;
-vxc_mark_step_cb vxc_registrations_reclaim;
-vxc_mark_step_cb vxc_deadlines_reclaim;
-vxc_mark_step_cb vxc_events_reclaim;
+typedef bool vxc_mark_reclaim_step_cb(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t *items);
+vxc_mark_reclaim_step_cb vxc_marked_names_reclaim;
+vxc_mark_reclaim_step_cb vxc_multimap_reclaim_marked_values;
+vxc_mark_reclaim_step_cb vxc_sessions_reclaim;
+vxc_mark_reclaim_step_cb vxc_registrations_reclaim;
+vxc_mark_reclaim_step_cb vxc_deadlines_reclaim;
+vxc_mark_reclaim_step_cb vxc_events_reclaim;
 
 /* ---- reclaim.c ---- */
 
 /* Does one removal step of any mark. True if it was the last, which frees the mark. */
-bool vxc_mark_step(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t *items);
+bool vxc_mark_reclaim_step(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t *items);
 void vxc_reclaim_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
                        struct vxc_result *result);
 

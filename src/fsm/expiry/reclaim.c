@@ -16,11 +16,11 @@ enum { MARKS_PER_COMMAND = 64 }; /* enough small marks to reach the item limit *
 
 /* ---- applying ---- */
 
-bool vxc_mark_step(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t *items)
+bool vxc_mark_reclaim_step(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t *items)
 {
-    static vxc_mark_step_cb *const steps[VXC_MARK_KINDS_END] = {
-        [VXC_MARK_NAMES] = vxc_names_reclaim,
-        [VXC_MARK_VALUES] = vxc_values_reclaim,
+    static vxc_mark_reclaim_step_cb *const steps[VXC_MARK_KINDS_END] = {
+        [VXC_MARK_NAMES] = vxc_marked_names_reclaim,
+        [VXC_MARK_VALUES] = vxc_multimap_reclaim_marked_values,
         [VXC_MARK_SESSIONS] = vxc_sessions_reclaim,
         [VXC_MARK_REGISTRATIONS] = vxc_registrations_reclaim,
         [VXC_MARK_DEADLINES] = vxc_deadlines_reclaim,
@@ -36,7 +36,7 @@ bool vxc_mark_step(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t *items)
     return is_done;
 }
 
-struct reclaim {
+struct reclaim_task {
     struct vxc_task task;
     struct vxc_slice keys; /* owned; the listed mark keys */
     struct vxc_slice rest; /* unfinished part of `keys` */
@@ -45,8 +45,8 @@ struct reclaim {
 
 static bool reclaim_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_result *result)
 {
-    struct reclaim *r = (struct reclaim *)task;
-    const uint64_t stalled_us = vxc_fsm_stalled_us(fsm);
+    struct reclaim_task *r = (struct reclaim_task *)task;
+    const uint64_t stalled_us = vxc_fsm_disk_stall_us(fsm);
     const uint64_t items = r->items;
     struct vxc_slice rest = r->rest;
     struct vxc_slice key;
@@ -58,18 +58,18 @@ static bool reclaim_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_
     struct vxc_mark *mark = vxc_mark_find_by_key(fsm, key);
 
     vxc_buffer_clear(&fsm->scratch);
-    if (mark == NULL || vxc_mark_step(fsm, mark, &r->items)) {
+    if (mark == NULL || vxc_mark_reclaim_step(fsm, mark, &r->items)) {
         r->rest = rest;
     }
     fsm->reclaim.removed += r->items - items;
     fsm->reclaim.examined += r->items - items;
-    fsm->reclaim.stalled_us += vxc_fsm_stalled_us(fsm) - stalled_us;
+    fsm->reclaim.stalled_us += vxc_fsm_disk_stall_us(fsm) - stalled_us;
     return false;
 }
 
 static void reclaim_free(struct vxc_task *task)
 {
-    vxc_slice_free(&((struct reclaim *)task)->keys);
+    vxc_slice_free(&((struct reclaim_task *)task)->keys);
     vxc_free(task);
 }
 
@@ -77,7 +77,7 @@ void vxc_reclaim_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
                        struct vxc_result *result)
 {
     struct vxc_slice keys;
-    struct reclaim *r;
+    struct reclaim_task *r;
     uint32_t count;
 
     if (vxc_list_read_head(command->value, &count, &keys) != 0) {
@@ -93,55 +93,57 @@ void vxc_reclaim_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
 
 /* ---- plans ---- */
 
-static bool is_due(const struct vxc_fsm *fsm, const struct vxc_mark *mark)
+static bool mark_is_ready_to_reclaim(const struct vxc_fsm *fsm, const struct vxc_mark *mark)
 {
     return mark->kind != VXC_MARK_DEADLINES || vxc_deadlines_sweep_is_due(fsm, mark);
 }
 
-static struct vxc_mark *next_due(const struct vxc_fsm *fsm, struct vxc_mark *mark)
+static struct vxc_mark *next_mark_to_reclaim(const struct vxc_fsm *fsm, struct vxc_mark *mark)
 {
-    return mark == NULL || is_due(fsm, mark) ? mark : TAILQ_NEXT(mark, of_queue);
+    return mark == NULL || mark_is_ready_to_reclaim(fsm, mark) ? mark : TAILQ_NEXT(mark, of_queue);
 }
 
-static struct vxc_mark *first_due(const struct vxc_fsm *fsm)
+static struct vxc_mark *first_mark_to_reclaim(const struct vxc_fsm *fsm)
 {
-    return next_due(fsm, TAILQ_FIRST(&fsm->marks->queue));
+    return next_mark_to_reclaim(fsm, TAILQ_FIRST(&fsm->marks->queue));
 }
 
-uint64_t vxc_fsm_plannable_rows(const struct vxc_fsm *fsm)
+uint64_t vxc_fsm_rows_ready_to_reclaim(const struct vxc_fsm *fsm)
 {
-    return first_due(fsm) != NULL ? UINT64_MAX : vxc_fsm_expired_rows(fsm);
+    return first_mark_to_reclaim(fsm) != NULL ? UINT64_MAX : vxc_fsm_expired_rows(fsm);
 }
 
 /* Rotates which mark comes first. */
-static void list_marks(struct vxc_fsm *fsm, struct vxc_buffer *list)
+static void encode_marks_to_reclaim(struct vxc_fsm *fsm, struct vxc_buffer *list)
 {
     uint32_t count = 0;
 
     vxc_buffer_clear(list);
     vxc_must(vxc_buffer_put_u32(list, 0));
-    for (struct vxc_mark *mark = first_due(fsm); mark != NULL && count < MARKS_PER_COMMAND;
-         mark = next_due(fsm, TAILQ_NEXT(mark, of_queue)), count++) {
+    for (struct vxc_mark *mark = first_mark_to_reclaim(fsm);
+         mark != NULL && count < MARKS_PER_COMMAND;
+         mark = next_mark_to_reclaim(fsm, TAILQ_NEXT(mark, of_queue)), count++) {
         vxc_must(vxc_buffer_put_bytes(list, mark->key));
     }
     vxc_store_u32(list->data, count);
     if (!VXC_PLANTED(marks_in_one_queue)) {
-        vxc_mark_requeue(fsm, first_due(fsm));
+        vxc_mark_requeue(fsm, first_mark_to_reclaim(fsm));
     }
 }
 
 void vxc_fsm_plan_reclaim(struct vxc_fsm *fsm, uint64_t rows, void *data,
                           void (*propose)(void *data, const struct vxc_command *command))
 {
-    const uint64_t expired =
-        first_due(fsm) == NULL ? rows : vxc_min_u64(rows / 2, vxc_fsm_expired_rows(fsm));
+    const uint64_t expired = first_mark_to_reclaim(fsm) == NULL
+                                 ? rows
+                                 : vxc_min_u64(rows / 2, vxc_fsm_expired_rows(fsm));
     struct vxc_buffer list = {0};
 
-    vxc_expired_plan(fsm, expired, data, propose);
+    vxc_expired_backlog_plan_removal(fsm, expired, data, propose);
     for (uint64_t left = rows - expired; left > 0;) {
         const uint64_t items = vxc_min_u64(left, VXC_REAP_ROWS_PER_ENTRY);
 
-        list_marks(fsm, &list);
+        encode_marks_to_reclaim(fsm, &list);
         propose(data, &(struct vxc_command){
                           .op = VXC_OP_RECLAIM, .b = items, .value = vxc_buffer_slice(&list)});
         left -= items;
@@ -158,7 +160,7 @@ struct vxc_reclaim_stats vxc_fsm_reclaim_stats(const struct vxc_fsm *fsm)
 
 bool vxc_fsm_has_reclaimable(const struct vxc_fsm *fsm)
 {
-    return vxc_fsm_has_expired(fsm) || fsm->marks->by_key != NULL;
+    return vxc_fsm_has_expired_rows(fsm) || fsm->marks->by_key != NULL;
 }
 
 uint64_t vxc_fsm_reclaimable_rows(const struct vxc_fsm *fsm)
@@ -177,16 +179,16 @@ uint64_t vxc_fsm_reclaimable_rows(const struct vxc_fsm *fsm)
 uint64_t vxc_fsm_reclaimable_bytes(const struct vxc_fsm *fsm)
 {
     return vxc_marks_exist(fsm, VXC_MARK_NAMES) || vxc_marks_exist(fsm, VXC_MARK_VALUES) ||
-                   !vxc_expired_is_counted(fsm)
+                   !vxc_expired_backlog_is_counted(fsm)
                ? UINT64_MAX
-               : vxc_expired_bytes(fsm);
+               : vxc_expired_backlog_bytes(fsm);
 }
 
 bool vxc_fsm_write_awaits_reclaim(struct vxc_fsm *fsm, uint64_t namespace_id, uint64_t size)
 {
     const struct vxc_mark *mark = fsm->marks->by_key;
 
-    if (mark == NULL || !vxc_usage_may_exceed(fsm, namespace_id, size)) {
+    if (mark == NULL || !vxc_usage_may_exceed_limit(fsm, namespace_id, size)) {
         return false;
     }
     for (; mark != NULL; mark = mark->by_key.next) {

@@ -31,7 +31,7 @@ bool vxc_fsm_write_awaits_reclaim(struct vxc_fsm *fsm, uint64_t namespace_id, ui
 /* Counts expired entries for a part of one turn. True if it should be called again. */
 bool vxc_fsm_count_reclaimable(struct vxc_fsm *fsm);
 /* Rows that vxc_fsm_plan_reclaim() could select now; UINT64_MAX if a mark is due. */
-uint64_t vxc_fsm_plannable_rows(const struct vxc_fsm *fsm);
+uint64_t vxc_fsm_rows_ready_to_reclaim(const struct vxc_fsm *fsm);
 /* Selects up to `rows`, shared between expired and marked rows, and passes them to `propose` as
  * borrowed commands. Until these are applied, another call selects the same expired rows. */
 void vxc_fsm_plan_reclaim(struct vxc_fsm *fsm, uint64_t rows, void *data,
@@ -39,6 +39,6 @@ void vxc_fsm_plan_reclaim(struct vxc_fsm *fsm, uint64_t rows, void *data,
 
 /* Replaces VXC_REMOVAL_ITEMS_PER_ENTRY, so that tests reach marks with small states. It affects the
  * results, so every state machine that applies the same log needs the same value. */
-void vxc_fsm_limit_removal(struct vxc_fsm *fsm, uint64_t items);
+void vxc_fsm_set_removal_items_max(struct vxc_fsm *fsm, uint64_t items);
 
 #endif

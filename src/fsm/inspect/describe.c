@@ -165,8 +165,8 @@ static int describe_meta(struct vxc_slice key, struct vxc_slice body, struct vxc
     const size_t count = sizeof words / sizeof words[0] -
                          (body.size > 0 && body.data[0] >= VXC_FORMAT_MARKS ? 0 : FORMAT_7_WORDS);
 
-    if (vxc_slice_equal(key, vxc_slice_of_string(VXC_INTENDED_KEY))) {
-        return vxc_intended_describe(body, json);
+    if (vxc_slice_equal(key, vxc_slice_of_string(VXC_INTENDED_TOPOLOGY_KEY))) {
+        return vxc_intended_topology_describe(body, json);
     }
     if (!vxc_slice_equal(key, vxc_slice_of_string("fsm"))) {
         return VXC_ENOTFOUND; /* a row of the store itself */
@@ -299,7 +299,7 @@ static void add_fields(const struct vxc_command *command, bool has_lists, struct
 }
 
 /* Adds the fields of a MEMBER_SET, with the incarnation in hex. */
-static void add_member_set(const struct vxc_command *command, struct vxc_json *json)
+static void add_member_set_command(const struct vxc_command *command, struct vxc_json *json)
 {
     uint8_t incarnation[8];
 
@@ -352,13 +352,14 @@ int vxc_command_describe(const struct vxc_command *command, struct vxc_buffer *o
     }
     vxc_json_open(&json, out);
     if (command->op == VXC_OP_MEMBER_SET) {
-        add_member_set(command, &json);
+        add_member_set_command(command, &json);
     } else if (command->op == VXC_OP_FAILOVER) {
         vxc_json_string(&json, "op", vxc_op_name(command->op));
         (void)vxc_failover_describe(command->value, &json); /* apply rejects a malformed one */
     } else if (command->op == VXC_OP_TOPOLOGY_SET) {
         vxc_json_string(&json, "op", vxc_op_name(command->op));
-        (void)vxc_intended_describe(command->value, &json); /* apply rejects a malformed one */
+        (void)vxc_intended_topology_describe(command->value,
+                                             &json); /* apply rejects a malformed one */
     } else if (command->op == VXC_OP_USER_SET) {
         vxc_user_describe_set(command, &json);
     } else {

@@ -52,8 +52,8 @@ int vxc_limit_describe_row(struct vxc_slice body, struct vxc_json *json);
 int vxc_mark_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json);
 int vxc_site_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json);
 int vxc_failover_describe(struct vxc_slice bytes, struct vxc_json *json);
-#define VXC_INTENDED_KEY "topology" /* row key in the meta database */
-int vxc_intended_describe(struct vxc_slice bytes, struct vxc_json *json);
+#define VXC_INTENDED_TOPOLOGY_KEY "topology" /* row key in the meta database */
+int vxc_intended_topology_describe(struct vxc_slice bytes, struct vxc_json *json);
 
 struct vxc_command;
 /* Describes a USER_SET, omitting its token hashes. */

@@ -15,7 +15,7 @@ static int read_object_header(void *data, enum vxc_database db, uint64_t object_
     struct vxc_row_key key;
 
     vxc_row_key_begin(&key);
-    vxc_row_key_u64(&key, object_id);
+    vxc_row_key_append_u64(&key, object_id);
     return vxc_table_get(fsm->table, db, vxc_row_key_slice(&key), body);
 }
 
@@ -86,10 +86,10 @@ static bool dump_row(struct dump *dump, enum vxc_database db, struct vxc_slice k
 /* The header key of the event bus address that contains the cursor; size 0 = none. The previous
  * page showed that address as one line, so registrations added since would appear without their
  * header. */
-static struct vxc_slice address_at(enum vxc_database db, struct vxc_slice cursor)
+static struct vxc_slice address_key_at_cursor(enum vxc_database db, struct vxc_slice cursor)
 {
     return db == VXC_DB_REGISTRATIONS && cursor.size != 0 && cursor.data[0] == VXC_ADDRESS_TAG
-               ? vxc_address_key_of(cursor)
+               ? vxc_address_header_key_of_row(cursor)
                : vxc_slice(NULL, 0);
 }
 
@@ -98,7 +98,7 @@ static void dump_database(struct dump *dump, enum vxc_database db, struct vxc_sl
 {
     struct vxc_table_scan *scan =
         vxc_table_scan_open(dump->fsm->table, db, vxc_slice(NULL, 0), from, after);
-    const struct vxc_slice shown = address_at(db, from);
+    const struct vxc_slice shown = address_key_at_cursor(db, from);
     struct vxc_slice key, body;
 
     while (!dump->full && vxc_table_scan_next(scan, &key, &body)) {
@@ -106,8 +106,9 @@ static void dump_database(struct dump *dump, enum vxc_database db, struct vxc_sl
             !VXC_PLANTED(dump_resumes_in_address)) {
             continue;
         }
-        const bool is_over_budget = dump->examined++ >= EXAMINED_ROWS_MAX ||
-                                    (dump->tail_size != 0 && vxc_page_is_stalled(&dump->page));
+        const bool is_over_budget =
+            dump->examined++ >= EXAMINED_ROWS_MAX ||
+            (dump->tail_size != 0 && vxc_page_has_exceeded_stall_limit(&dump->page));
 
         if ((is_over_budget && dump->address.size == 0) || !dump_row(dump, db, key, body)) {
             dump->full = true;

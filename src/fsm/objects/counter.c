@@ -21,7 +21,7 @@
 
 enum { NAME_OFFSET = 8, VALUE_SIZE = 8 };
 
-struct lookup {
+struct counter_lookup {
     struct vxc_row_key key;
     bool found;
     bool is_marked; /* not found, but its row still exists */
@@ -31,8 +31,8 @@ struct lookup {
 static void row_key(const struct vxc_command *command, struct vxc_row_key *key)
 {
     vxc_row_key_begin(key);
-    vxc_row_key_u64(key, command->namespace_id);
-    vxc_row_key_user(key, command->name);
+    vxc_row_key_append_u64(key, command->namespace_id);
+    vxc_row_key_append_user_key(key, command->name);
 }
 
 void vxc_counter_prefetch_memory(struct vxc_fsm *fsm, const struct vxc_command *command)
@@ -42,12 +42,12 @@ void vxc_counter_prefetch_memory(struct vxc_fsm *fsm, const struct vxc_command *
     if (command->name.size <= VXC_ROW_KEY_PLAIN_MAX) {
         /* hashing a long name would cost more than it saves */
         row_key(command, &key);
-        vxc_table_expect(fsm->table, VXC_DB_COUNTERS, vxc_row_key_slice(&key));
+        vxc_table_prefetch_row(fsm->table, VXC_DB_COUNTERS, vxc_row_key_slice(&key));
     }
 }
 
 static bool find_counter(struct vxc_fsm *fsm, const struct vxc_command *command,
-                         struct lookup *lookup, struct vxc_result *result)
+                         struct counter_lookup *lookup, struct vxc_result *result)
 {
     struct vxc_element element;
     struct vxc_slice body;
@@ -75,17 +75,18 @@ static bool find_counter(struct vxc_fsm *fsm, const struct vxc_command *command,
 }
 
 /* Sets the value. On failure, nothing changes and *result is the error. */
-static bool set_value(struct vxc_fsm *fsm, const struct vxc_command *command, struct lookup *lookup,
-                      uint64_t value, struct vxc_result *result)
+static bool set_value(struct vxc_fsm *fsm, const struct vxc_command *command,
+                      struct counter_lookup *lookup, uint64_t value, struct vxc_result *result)
 {
     uint8_t raw[VALUE_SIZE];
-    struct vxc_element element = {
-        .version = vxc_fsm_version(fsm), .key = command->name, .value = {raw, sizeof raw}};
+    struct vxc_element element = {.version = vxc_fsm_current_row_version(fsm),
+                                  .key = command->name,
+                                  .value = {raw, sizeof raw}};
 
     if (!lookup->found && !lookup->is_marked) {
         const int64_t usage = vxc_usage_cost(vxc_counter_cost(command->name));
 
-        if (!vxc_usage_admit(fsm, command->namespace_id, usage, result)) {
+        if (!vxc_usage_check_growth(fsm, command->namespace_id, usage, result)) {
             return false;
         }
         if (!vxc_quota_has_space(fsm, vxc_counter_cost(command->name))) {
@@ -98,7 +99,7 @@ static bool set_value(struct vxc_fsm *fsm, const struct vxc_command *command, st
     }
     vxc_store_u64(raw, value);
     vxc_element_put(fsm, VXC_DB_COUNTERS, &lookup->key, &element);
-    vxc_skips_on_put(fsm, &lookup->key);
+    vxc_skip_cache_on_put(fsm, &lookup->key);
     return true;
 }
 
@@ -116,8 +117,8 @@ static void notify(struct vxc_fsm *fsm, enum vxc_event_type type, const struct v
     }
 }
 
-static void apply_add(struct vxc_fsm *fsm, const struct vxc_command *command, struct lookup *lookup,
-                      struct vxc_result *result)
+static void apply_add(struct vxc_fsm *fsm, const struct vxc_command *command,
+                      struct counter_lookup *lookup, struct vxc_result *result)
 {
     uint64_t value = lookup->value + (uint64_t)command->a; /* wraps around by definition */
     bool want_old = (command->flags & VXC_COMMAND_WANT_OLD) != 0;
@@ -129,8 +130,8 @@ static void apply_add(struct vxc_fsm *fsm, const struct vxc_command *command, st
     }
 }
 
-static void apply_cas(struct vxc_fsm *fsm, const struct vxc_command *command, struct lookup *lookup,
-                      struct vxc_result *result)
+static void apply_cas(struct vxc_fsm *fsm, const struct vxc_command *command,
+                      struct counter_lookup *lookup, struct vxc_result *result)
 {
     if (lookup->value != (uint64_t)command->a) {
         result->number = (int64_t)lookup->value;
@@ -162,7 +163,7 @@ void vxc_counter_remove(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_s
 {
     const struct vxc_command command = {.namespace_id = namespace_id, .name = name};
     struct vxc_result unused;
-    struct lookup lookup;
+    struct counter_lookup lookup;
 
     if (find_counter(fsm, &command, &lookup, &unused) && lookup.found) {
         remove_row(fsm, vxc_row_key_slice(&lookup.key), name);
@@ -179,7 +180,7 @@ bool vxc_counter_row_is_marked(const struct vxc_fsm *fsm, struct vxc_slice key,
 }
 
 static void apply_destroy(struct vxc_fsm *fsm, const struct vxc_command *command,
-                          struct lookup *lookup, struct vxc_result *result)
+                          struct counter_lookup *lookup, struct vxc_result *result)
 {
     if (!lookup->found) {
         return;
@@ -193,7 +194,7 @@ static void apply_destroy(struct vxc_fsm *fsm, const struct vxc_command *command
 void vxc_counter_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
                        struct vxc_result *result)
 {
-    VXC_UNINITIALIZED struct lookup lookup;
+    VXC_UNINITIALIZED struct counter_lookup lookup;
 
     if (!find_counter(fsm, command, &lookup, result)) {
         return;
@@ -253,14 +254,14 @@ static void query_list(struct vxc_fsm *fsm, const struct vxc_command *query,
                                      .read = read_row};
 
     vxc_row_key_begin(&source.prefix);
-    vxc_row_key_u64(&source.prefix, query->namespace_id);
+    vxc_row_key_append_u64(&source.prefix, query->namespace_id);
     vxc_page_read_rows(fsm, &source, query->key, query->b, NULL, result);
 }
 
 void vxc_counter_query(struct vxc_fsm *fsm, const struct vxc_command *query,
                        struct vxc_result *result)
 {
-    VXC_UNINITIALIZED struct lookup lookup;
+    VXC_UNINITIALIZED struct counter_lookup lookup;
 
     if (query->op == VXC_OP_COUNTER_LIST) {
         query_list(fsm, query, result);

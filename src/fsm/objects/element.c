@@ -65,7 +65,7 @@ bool vxc_element_is_expired(struct vxc_fsm *fsm, struct vxc_slice row_key,
                             const struct vxc_element *element)
 {
     return element->expires_at_ms != 0 &&
-           vxc_horizon_covers(fsm, element->expires_at_ms, row_key) &&
+           vxc_expiry_horizon_has_passed(fsm, element->expires_at_ms, row_key) &&
            fsm->format >= VXC_FORMAT_EXPIRY && !VXC_PLANTED(expired_entry_is_visible);
 }
 
@@ -85,7 +85,7 @@ bool vxc_element_find(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
         return true;
     }
     vxc_object_row_key(lookup->object, &lookup->key);
-    vxc_row_key_user(&lookup->key, command->key);
+    vxc_row_key_append_user_key(&lookup->key, command->key);
     if (vxc_table_get(fsm->table, db, vxc_row_key_slice(&lookup->key), &body) != 0) {
         return true;
     }
@@ -113,8 +113,8 @@ void vxc_element_prefetch_memory(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
     if (object != NULL && command->key.size <= VXC_ROW_KEY_PLAIN_MAX) {
         /* hashing a long key would cost more than it saves */
         vxc_object_row_key(object, &key);
-        vxc_row_key_user(&key, command->key);
-        vxc_table_expect(fsm->table, vxc_object_database(kind), vxc_row_key_slice(&key));
+        vxc_row_key_append_user_key(&key, command->key);
+        vxc_table_prefetch_row(fsm->table, vxc_object_database(kind), vxc_row_key_slice(&key));
     }
 }
 

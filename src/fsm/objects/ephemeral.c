@@ -21,7 +21,7 @@ enum { STEP_NAMES_MAX = 64, STEP_BYTES_MAX = 64 * 1024 };
  * 7. */
 enum { JOIN_ITEMS_MAX = 256 };
 
-struct watched {
+struct watched_object {
     enum vxc_watch_kind kind;
     struct vxc_slice name; /* borrowed from the watch, which outlives the task */
 };
@@ -37,7 +37,7 @@ static const struct {
     {VXC_OP_COUNTER_LIST, VXC_OP_COUNTER_DESTROY, vxc_counter_query, vxc_counter_apply},
 };
 
-struct sweep {
+struct destroy_task {
     struct vxc_task task;
     uint64_t namespace_id;
     struct vxc_buffer patterns; /* the encoded patterns */
@@ -53,7 +53,7 @@ struct sweep {
     uint64_t items;            /* items examined for removal */
 };
 
-int vxc_ephemeral_check(struct vxc_slice patterns, const char **text)
+int vxc_ephemeral_check_patterns(struct vxc_slice patterns, const char **text)
 {
     struct vxc_slice rest, pattern;
     uint32_t count;
@@ -87,67 +87,72 @@ static bool is_prefix(struct vxc_slice pattern)
 
 /* ---- formats 5 and 6: destroy objects one by one ---- */
 
-static void destroy_object(struct vxc_fsm *fsm, struct sweep *sweep, struct vxc_slice name)
+static void destroy_object(struct vxc_fsm *fsm, struct destroy_task *destruction,
+                           struct vxc_slice name)
 {
-    const struct vxc_command command = {
-        .op = kinds[sweep->kind].destroy_op, .namespace_id = sweep->namespace_id, .name = name};
+    const struct vxc_command command = {.op = kinds[destruction->kind].destroy_op,
+                                        .namespace_id = destruction->namespace_id,
+                                        .name = name};
     struct vxc_result result = {0};
 
-    kinds[sweep->kind].apply(fsm, &command, &result);
-    sweep->result.token += result.found;
+    kinds[destruction->kind].apply(fsm, &command, &result);
+    destruction->result.token += result.found;
 }
 
 /* Destroys the next page of objects with the prefix. True if it was the last. */
-static bool destroy_page(struct vxc_fsm *fsm, struct sweep *sweep, struct vxc_slice prefix)
+static bool destroy_next_objects_with_prefix(struct vxc_fsm *fsm, struct destroy_task *destruction,
+                                             struct vxc_slice prefix)
 {
-    struct vxc_command query = {.op = kinds[sweep->kind].list_op,
-                                .namespace_id = sweep->namespace_id,
+    struct vxc_command query = {.op = kinds[destruction->kind].list_op,
+                                .namespace_id = destruction->namespace_id,
                                 .b = (uint64_t)STEP_NAMES_MAX << 32 | STEP_BYTES_MAX};
     struct vxc_result listed = {0};
     struct vxc_slice rest, name, sizes;
     uint32_t count;
 
-    if (sweep->cursor.size == 0) {
+    if (destruction->cursor.size == 0) {
         /* a listing starts after its cursor, so it would miss the name equal to the prefix */
-        destroy_object(fsm, sweep, prefix);
-        vxc_page_encode_cursor(&sweep->cursor, prefix);
+        destroy_object(fsm, destruction, prefix);
+        vxc_page_encode_cursor(&destruction->cursor, prefix);
     }
-    query.key = vxc_buffer_slice(&sweep->cursor);
+    query.key = vxc_buffer_slice(&destruction->cursor);
     vxc_buffer_clear(&fsm->scratch);
-    kinds[sweep->kind].query(fsm, &query, &listed);
-    vxc_buffer_clear(&sweep->cursor);
-    vxc_buffer_clear(&sweep->page);
-    vxc_must(vxc_buffer_append(&sweep->cursor, listed.next.data, listed.next.size));
-    vxc_must(vxc_buffer_append(&sweep->page, listed.value.data, listed.value.size));
-    vxc_check(vxc_list_read_head(vxc_buffer_slice(&sweep->page), &count, &rest) == 0);
+    kinds[destruction->kind].query(fsm, &query, &listed);
+    vxc_buffer_clear(&destruction->cursor);
+    vxc_buffer_clear(&destruction->page);
+    vxc_must(vxc_buffer_append(&destruction->cursor, listed.next.data, listed.next.size));
+    vxc_must(vxc_buffer_append(&destruction->page, listed.value.data, listed.value.size));
+    vxc_check(vxc_list_read_head(vxc_buffer_slice(&destruction->page), &count, &rest) == 0);
     while (vxc_list_next(&rest, &name) == 0 && vxc_list_next(&rest, &sizes) == 0) {
         if (!vxc_slice_has_prefix(name, prefix)) {
             return true;
         }
-        destroy_object(fsm, sweep, name);
+        destroy_object(fsm, destruction, name);
     }
-    return sweep->cursor.size == 0;
+    return destruction->cursor.size == 0;
 }
 
-static bool sweep_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_result *result)
+static bool destroy_one_by_one_step(struct vxc_fsm *fsm, struct vxc_task *task,
+                                    struct vxc_result *result)
 {
-    struct sweep *sweep = (struct sweep *)task;
-    struct vxc_slice rest = sweep->rest;
+    struct destroy_task *destruction = (struct destroy_task *)task;
+    struct vxc_slice rest = destruction->rest;
     struct vxc_slice pattern;
 
     if (vxc_list_next(&rest, &pattern) != 0) {
-        *result = sweep->result;
+        *result = destruction->result;
         return true;
     }
     if (!is_prefix(pattern)) {
-        destroy_object(fsm, sweep, pattern);
-    } else if (!destroy_page(fsm, sweep, vxc_slice(pattern.data, pattern.size - 1))) {
+        destroy_object(fsm, destruction, pattern);
+    } else if (!destroy_next_objects_with_prefix(fsm, destruction,
+                                                 vxc_slice(pattern.data, pattern.size - 1))) {
         return false;
     }
-    vxc_buffer_clear(&sweep->cursor);
-    if (++sweep->kind == sizeof kinds / sizeof kinds[0]) {
-        sweep->kind = 0;
-        sweep->rest = rest;
+    vxc_buffer_clear(&destruction->cursor);
+    if (++destruction->kind == sizeof kinds / sizeof kinds[0]) {
+        destruction->kind = 0;
+        destruction->rest = rest;
     }
     return false;
 }
@@ -170,17 +175,17 @@ static bool matches_any_pattern(struct vxc_slice patterns, struct vxc_slice name
 
 static void collect_watched(void *data, enum vxc_watch_kind kind, struct vxc_slice name)
 {
-    struct sweep *sweep = data;
+    struct destroy_task *destruction = data;
 
     if (kind <= VXC_WATCH_COUNTER) {
-        vxc_must(vxc_buffer_append(&sweep->watched, &(struct watched){kind, name},
-                                   sizeof(struct watched)));
+        vxc_must(vxc_buffer_append(&destruction->watched, &(struct watched_object){kind, name},
+                                   sizeof(struct watched_object)));
     }
 }
 
 static int compare_watched(const void *a, const void *b)
 {
-    const struct watched *x = a, *y = b;
+    const struct watched_object *x = a, *y = b;
 
     return x->kind != y->kind ? (int)x->kind - (int)y->kind : vxc_slice_compare(x->name, y->name);
 }
@@ -199,19 +204,20 @@ static bool object_exists(struct vxc_fsm *fsm, const struct vxc_command *named,
            object != NULL;
 }
 
-static void notify_destroy(struct vxc_fsm *fsm, const struct sweep *sweep,
-                           const struct watched *watched)
+static void notify_destroy(struct vxc_fsm *fsm, const struct destroy_task *destruction,
+                           const struct watched_object *watched)
 {
     const struct vxc_command named = {
-        .op = VXC_OP_COUNTER_GET, .namespace_id = sweep->namespace_id, .name = watched->name};
+        .op = VXC_OP_COUNTER_GET, .namespace_id = destruction->namespace_id, .name = watched->name};
 
-    if (matches_any_pattern(sweep->rest, named.name) && object_exists(fsm, &named, watched->kind)) {
+    if (matches_any_pattern(destruction->rest, named.name) &&
+        object_exists(fsm, &named, watched->kind)) {
         vxc_object_notify(fsm, VXC_EVENT_DESTROY, watched->kind, &named, vxc_slice(NULL, 0),
                           vxc_slice(NULL, 0));
     }
 }
 
-static void remove_name(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice name)
+static void destroy_objects_named(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice name)
 {
     for (enum vxc_watch_kind kind = VXC_WATCH_MAP; kind <= VXC_WATCH_MULTIMAP; kind++) {
         struct vxc_object *object;
@@ -223,70 +229,73 @@ static void remove_name(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_s
     vxc_counter_remove(fsm, namespace_id, name);
 }
 
-static bool mark_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_result *result)
+static bool destroy_with_marks_step(struct vxc_fsm *fsm, struct vxc_task *task,
+                                    struct vxc_result *result)
 {
-    struct sweep *sweep = (struct sweep *)task;
+    struct destroy_task *destruction = (struct destroy_task *)task;
     const uint64_t names = fsm->stats.objects + fsm->stats.counters;
     struct vxc_slice pattern;
 
-    if (sweep->notified < sweep->watched.size / sizeof(struct watched)) {
-        notify_destroy(fsm, sweep,
-                       (struct watched *)(void *)sweep->watched.data + sweep->notified++);
+    if (destruction->notified < destruction->watched.size / sizeof(struct watched_object)) {
+        notify_destroy(fsm, destruction,
+                       (struct watched_object *)(void *)destruction->watched.data +
+                           destruction->notified++);
         return false;
     }
-    if (vxc_list_next(&sweep->rest, &pattern) != 0) {
-        *result = sweep->result;
+    if (vxc_list_next(&destruction->rest, &pattern) != 0) {
+        *result = destruction->result;
         return true;
     }
     if (is_prefix(pattern)) {
         const uint64_t items_max = vxc_min_u64(JOIN_ITEMS_MAX, fsm->removal_items_max);
-        struct vxc_mark *mark =
-            vxc_names_mark(fsm, sweep->namespace_id, vxc_slice(pattern.data, pattern.size - 1));
+        struct vxc_mark *mark = vxc_mark_names_with_prefix(
+            fsm, destruction->namespace_id, vxc_slice(pattern.data, pattern.size - 1));
         bool is_done = false;
 
-        while (!is_done && (sweep->items < items_max || VXC_PLANTED(removal_is_unbounded))) {
-            is_done = vxc_mark_step(fsm, mark, &sweep->items);
+        while (!is_done && (destruction->items < items_max || VXC_PLANTED(removal_is_unbounded))) {
+            is_done = vxc_mark_reclaim_step(fsm, mark, &destruction->items);
         }
-        sweep->result.token += !is_done;
+        destruction->result.token += !is_done;
     } else {
-        remove_name(fsm, sweep->namespace_id, pattern);
+        destroy_objects_named(fsm, destruction->namespace_id, pattern);
     }
-    sweep->result.token += names - (fsm->stats.objects + fsm->stats.counters);
+    destruction->result.token += names - (fsm->stats.objects + fsm->stats.counters);
     return false;
 }
 
-static void sweep_free(struct vxc_task *task)
+static void destroy_task_free(struct vxc_task *task)
 {
-    struct sweep *sweep = (struct sweep *)task;
+    struct destroy_task *destruction = (struct destroy_task *)task;
 
-    vxc_buffer_free(&sweep->patterns);
-    vxc_buffer_free(&sweep->cursor);
-    vxc_buffer_free(&sweep->page);
-    vxc_buffer_free(&sweep->watched);
-    vxc_free(sweep);
+    vxc_buffer_free(&destruction->patterns);
+    vxc_buffer_free(&destruction->cursor);
+    vxc_buffer_free(&destruction->page);
+    vxc_buffer_free(&destruction->watched);
+    vxc_free(destruction);
 }
 
 void vxc_ephemeral_destroy(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice patterns,
                            struct vxc_result *result)
 {
-    struct sweep *sweep = vxc_must_calloc(1, sizeof *sweep);
+    struct destroy_task *destruction = vxc_must_calloc(1, sizeof *destruction);
     struct vxc_slice items;
     uint32_t count;
 
     vxc_check(vxc_list_read_head(patterns, &count, &items) == 0);
     vxc_check(result->value.data == NULL);
-    sweep->task = (struct vxc_task){.step = sweep_step, .free = sweep_free, .changes_data = true};
-    sweep->namespace_id = namespace_id;
-    vxc_must(vxc_buffer_append(&sweep->patterns, items.data, items.size));
-    sweep->rest = vxc_buffer_slice(&sweep->patterns);
-    sweep->result = *result;
+    destruction->task = (struct vxc_task){
+        .step = destroy_one_by_one_step, .free = destroy_task_free, .changes_data = true};
+    destruction->namespace_id = namespace_id;
+    vxc_must(vxc_buffer_append(&destruction->patterns, items.data, items.size));
+    destruction->rest = vxc_buffer_slice(&destruction->patterns);
+    destruction->result = *result;
     if (fsm->format >= VXC_FORMAT_MARKS) {
-        sweep->task.step = mark_step;
-        (void)vxc_watches_each_object(fsm, namespace_id, sweep, collect_watched);
+        destruction->task.step = destroy_with_marks_step;
+        (void)vxc_watches_each_object(fsm, namespace_id, destruction, collect_watched);
     }
-    if (sweep->watched.size != 0) {
-        qsort(sweep->watched.data, sweep->watched.size / sizeof(struct watched),
-              sizeof(struct watched), compare_watched);
+    if (destruction->watched.size != 0) {
+        qsort(destruction->watched.data, destruction->watched.size / sizeof(struct watched_object),
+              sizeof(struct watched_object), compare_watched);
     }
-    vxc_task_run(fsm, &sweep->task, result);
+    vxc_task_run(fsm, &destruction->task, result);
 }

@@ -9,15 +9,15 @@ bool vxc_lock_fence_holds(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc
     struct vxc_lock lock;
 
     return vxc_lock_load(fsm, namespace_id, fence.lock, &lock) &&
-           !vxc_lock_is_unusable(&lock, &collision) && vxc_session_is_live(fsm, lock.holder) &&
-           lock.token == fence.token;
+           !vxc_lock_fail_if_name_collides(&lock, &collision) &&
+           vxc_session_is_live(fsm, lock.holder) && lock.token == fence.token;
 }
 
 bool vxc_lock_fence_check(struct vxc_fsm *fsm, const struct vxc_command *command,
                           struct vxc_result *result)
 {
     if (fsm->format < VXC_FORMAT_FENCES) {
-        vxc_result_fail(result, VXC_EUNSUPPORTED, vxc_op_format_error(VXC_OP_FENCED_WRITE));
+        vxc_result_fail(result, VXC_EUNSUPPORTED, vxc_op_format_too_old_text(VXC_OP_FENCED_WRITE));
         return false;
     }
     if (!vxc_lock_fence_holds(fsm, command->namespace_id, command->fence)) {

@@ -55,14 +55,14 @@ void vxc_page_begin(struct vxc_fsm *fsm, struct vxc_page *page, uint64_t limits)
     }
     page->last.size = 0;
     page->end_us = fsm->may_shorten_page && !VXC_PLANTED(cold_page_is_filled)
-                       ? vxc_fsm_stalled_us(fsm) + VXC_STALL_US_PER_PAGE
+                       ? vxc_fsm_disk_stall_us(fsm) + VXC_STALL_US_PER_PAGE
                        : UINT64_MAX;
     vxc_list_begin(fsm, &page->list);
 }
 
-bool vxc_page_is_stalled(const struct vxc_page *page)
+bool vxc_page_has_exceeded_stall_limit(const struct vxc_page *page)
 {
-    return vxc_fsm_stalled_us(page->list.fsm) >= page->end_us;
+    return vxc_fsm_disk_stall_us(page->list.fsm) >= page->end_us;
 }
 
 bool vxc_page_has_space(const struct vxc_page *page, size_t size)
@@ -73,7 +73,7 @@ bool vxc_page_has_space(const struct vxc_page *page, size_t size)
         return true;
     }
     return page->row_count < page->row_count_max && size <= page->size_max &&
-           used <= page->size_max - size && !vxc_page_is_stalled(page);
+           used <= page->size_max - size && !vxc_page_has_exceeded_stall_limit(page);
 }
 
 void vxc_page_add(struct vxc_page *page, struct vxc_slice tail, struct vxc_slice first,
@@ -100,7 +100,8 @@ void vxc_page_set_cursor(struct vxc_page *page, struct vxc_slice tail)
 bool vxc_page_skip_filtered(struct vxc_page *page, struct vxc_slice tail)
 {
     vxc_page_set_cursor(page, tail);
-    return ++page->skipped_count >= VXC_SCAN_PAGE_ROWS_MAX || vxc_page_is_stalled(page);
+    return ++page->skipped_count >= VXC_SCAN_PAGE_ROWS_MAX ||
+           vxc_page_has_exceeded_stall_limit(page);
 }
 
 bool vxc_page_skip_absent(struct vxc_page *page, struct vxc_slice tail)
@@ -143,17 +144,17 @@ bool vxc_page_start_key(const struct vxc_row_key *prefix, struct vxc_slice curso
     return true;
 }
 
-bool vxc_page_narrow(struct vxc_row_key *prefix, struct vxc_slice match, struct vxc_slice cursor,
-                     struct vxc_skip_start *start)
+bool vxc_page_compute_scan_start(struct vxc_row_key *prefix, struct vxc_slice match,
+                                 struct vxc_slice cursor, struct vxc_scan_start *start)
 {
     start->after = cursor.data != NULL;
     if (!vxc_page_start_key(prefix, cursor, &start->key)) {
         return false;
     }
     match.size = (size_t)vxc_min_u64(match.size, VXC_ROW_KEY_PLAIN_MAX);
-    vxc_row_key_user(prefix, match);
+    vxc_row_key_append_user_key(prefix, match);
     if (vxc_slice_compare(vxc_row_key_slice(&start->key), vxc_row_key_slice(prefix)) < 0) {
-        *start = (struct vxc_skip_start){.key = *prefix};
+        *start = (struct vxc_scan_start){.key = *prefix};
     }
     return true;
 }
@@ -163,13 +164,13 @@ struct vxc_table_scan *vxc_page_open_scan(struct vxc_fsm *fsm, enum vxc_database
                                           struct vxc_slice cursor, struct vxc_result *result)
 {
     struct vxc_row_key narrowed = *prefix;
-    struct vxc_skip_start start;
+    struct vxc_scan_start start;
 
-    if (!vxc_page_narrow(&narrowed, match, cursor, &start)) {
+    if (!vxc_page_compute_scan_start(&narrowed, match, cursor, &start)) {
         vxc_result_fail(result, VXC_EINVAL, VXC_TEXT_CURSOR);
         return NULL;
     }
-    return vxc_skip_scan(fsm, db, vxc_row_key_slice(&narrowed), &start);
+    return vxc_skip_cache_open_scan(fsm, db, vxc_row_key_slice(&narrowed), &start);
 }
 
 static bool add_row(struct vxc_page *page, struct vxc_slice tail, const struct vxc_page_row *row)
@@ -212,7 +213,7 @@ void vxc_page_read_rows(struct vxc_fsm *fsm, const struct vxc_page_source *sourc
             more = vxc_page_skip_filtered(&page, tail);
             continue;
         }
-        if (vxc_row_is_absent(fsm, source->db, key, body)) {
+        if (vxc_row_is_expired_or_marked(fsm, source->db, key, body)) {
             more = vxc_page_skip_absent(&page, tail);
             continue;
         }

@@ -114,7 +114,8 @@ static void remove_waiter(struct vxc_fsm *fsm, struct vxc_lock *lock,
 
     vxc_waiter_key(&key, waiter->lock_id, waiter->ref);
     queue_unlink(fsm, lock, waiter);
-    vxc_session_disown(fsm, waiter->ref.session, VXC_OWNED_WAIT, vxc_row_key_slice(&key));
+    vxc_session_remove_owned_item(fsm, waiter->ref.session, VXC_OWNED_WAIT,
+                                  vxc_row_key_slice(&key));
     if (!due && waiter->due_ms != VXC_WAIT_NEVER) {
         vxc_deadline_remove(fsm, waiter->due_ms, VXC_DEADLINE_LOCK_WAIT, vxc_row_key_slice(&key),
                             0);
@@ -178,7 +179,7 @@ static void set_holder(struct vxc_fsm *fsm, struct vxc_lock *lock, uint64_t sess
     lock->token = vxc_fsm_allocate_token(fsm);
     lock->ticket = ticket;
     lock->since_ms = fsm->time_ms;
-    vxc_session_own(fsm, session, VXC_OWNED_LOCK, vxc_row_key_slice(&lock->key));
+    vxc_session_add_owned_item(fsm, session, VXC_OWNED_LOCK, vxc_row_key_slice(&lock->key));
 }
 
 /* Grants a free lock to the first live waiter, dropping waiters of ending sessions. If waiters of
@@ -194,7 +195,7 @@ static void grant_next(struct vxc_fsm *fsm, struct vxc_lock *lock)
 
         if (vxc_session_is_marked(fsm, lock->first.session) &&
             ++marked % MARKED_WAITERS_PER_CHARGE == 0 &&
-            !vxc_removal_try_charge(fsm, MARKED_WAITERS_PER_CHARGE)) {
+            !vxc_try_charge_removal_budget(fsm, MARKED_WAITERS_PER_CHARGE)) {
             return;
         }
         if (!vxc_waiter_load_linked(
@@ -235,7 +236,7 @@ static void grant_and_store(struct vxc_fsm *fsm, struct vxc_lock *lock)
 static void release(struct vxc_fsm *fsm, struct vxc_lock *lock)
 {
     vxc_check(lock->holder != 0);
-    vxc_session_disown(fsm, lock->holder, VXC_OWNED_LOCK, vxc_row_key_slice(&lock->key));
+    vxc_session_remove_owned_item(fsm, lock->holder, VXC_OWNED_LOCK, vxc_row_key_slice(&lock->key));
     notify_watchers(fsm, lock, VXC_EVENT_UNLOCKED);
     lock->holder = 0;
     lock->token = 0;
@@ -245,7 +246,7 @@ static void release(struct vxc_fsm *fsm, struct vxc_lock *lock)
 }
 
 /* If a marked session holds the lock or blocks its queue, hands the lock on and returns true. */
-static bool release_if_marked(struct vxc_fsm *fsm, struct vxc_lock *lock)
+static bool release_if_session_marked(struct vxc_fsm *fsm, struct vxc_lock *lock)
 {
     if (!vxc_session_is_marked(fsm, lock->holder != 0 ? lock->holder : lock->first.session)) {
         return false;
@@ -264,7 +265,7 @@ static void load_for_change(struct vxc_fsm *fsm, const struct vxc_command *comma
                             struct vxc_lock *lock)
 {
     if (vxc_lock_load(fsm, command->namespace_id, command->name, lock) && lock->id != UINT64_MAX &&
-        release_if_marked(fsm, lock)) {
+        release_if_session_marked(fsm, lock)) {
         (void)vxc_lock_load(fsm, command->namespace_id, command->name, lock);
     }
 }
@@ -291,7 +292,7 @@ static uint64_t ticket_of(const struct vxc_command *command)
     return command->b != 0 ? command->b : command->sequence;
 }
 
-static struct vxc_waiter_ref ref_of(const struct vxc_command *command)
+static struct vxc_waiter_ref waiter_ref_of(const struct vxc_command *command)
 {
     return (struct vxc_waiter_ref){command->session, is_legacy(command) ? 0 : ticket_of(command)};
 }
@@ -315,8 +316,8 @@ static int check_acquire(struct vxc_fsm *fsm, const struct vxc_command *command,
 }
 
 /* Replies from the ticket's existing grant or queue position. False if it has neither. */
-static bool reattach(struct vxc_fsm *fsm, const struct vxc_command *command,
-                     const struct vxc_lock *lock, struct vxc_result *result)
+static bool answer_repeated_acquire(struct vxc_fsm *fsm, const struct vxc_command *command,
+                                    const struct vxc_lock *lock, struct vxc_result *result)
 {
     struct vxc_waiter waiter;
 
@@ -326,7 +327,8 @@ static bool reattach(struct vxc_fsm *fsm, const struct vxc_command *command,
         result->token = lock->token;
         return true;
     }
-    if (lock->waiter_count == 0 || !vxc_waiter_load(fsm, lock->id, ref_of(command), &waiter)) {
+    if (lock->waiter_count == 0 ||
+        !vxc_waiter_load(fsm, lock->id, waiter_ref_of(command), &waiter)) {
         return false;
     }
     result->number = queue_position(fsm, lock, &waiter);
@@ -345,13 +347,13 @@ bool vxc_lock_rebuild_reply(struct vxc_fsm *fsm, const struct vxc_command *comma
     struct vxc_lock lock;
 
     if (!vxc_lock_load(fsm, command->namespace_id, command->name, &lock) ||
-        vxc_lock_is_unusable(&lock, result)) {
+        vxc_lock_fail_if_name_collides(&lock, result)) {
         return false;
     }
     if (lock.holder == command->session && lock.ticket == ticket_of(command)) {
         result->found = true;
         result->token = lock.token;
-    } else if (vxc_waiter_load(fsm, lock.id, ref_of(command), &waiter)) {
+    } else if (vxc_waiter_load(fsm, lock.id, waiter_ref_of(command), &waiter)) {
         result->number = queue_position(fsm, &lock, &waiter);
     } else {
         return false;
@@ -393,7 +395,7 @@ static void enqueue(struct vxc_fsm *fsm, const struct vxc_command *command, stru
 {
     struct vxc_waiter waiter = {
         .lock_id = lock->id,
-        .ref = ref_of(command),
+        .ref = waiter_ref_of(command),
         .legacy = is_legacy(command),
         .ticket = ticket_of(command),
         .sequence = command->sequence,
@@ -405,7 +407,7 @@ static void enqueue(struct vxc_fsm *fsm, const struct vxc_command *command, stru
 
     vxc_waiter_key(&key, waiter.lock_id, waiter.ref);
     queue_append(fsm, lock, &waiter);
-    vxc_session_own(fsm, command->session, VXC_OWNED_WAIT, vxc_row_key_slice(&key));
+    vxc_session_add_owned_item(fsm, command->session, VXC_OWNED_WAIT, vxc_row_key_slice(&key));
     if (waiter.due_ms != VXC_WAIT_NEVER) {
         vxc_deadline_add(fsm, waiter.due_ms, VXC_DEADLINE_LOCK_WAIT, vxc_row_key_slice(&key), 0);
     }
@@ -419,7 +421,7 @@ static void apply_acquire(struct vxc_fsm *fsm, const struct vxc_command *command
     const char *text = NULL;
     int rv = check_acquire(fsm, command, &text);
 
-    if (rv == 0 && lock->id != 0 && reattach(fsm, command, lock, result)) {
+    if (rv == 0 && lock->id != 0 && answer_repeated_acquire(fsm, command, lock, result)) {
         return;
     }
     if (rv == 0 && lock_is_in_use(lock) && command->a == 0 && !is_legacy(command)) {
@@ -433,7 +435,7 @@ static void apply_acquire(struct vxc_fsm *fsm, const struct vxc_command *command
         return;
     }
     if ((lock->id == 0 || lock_is_in_use(lock)) &&
-        !vxc_usage_admit(fsm, lock->namespace_id, usage_of(lock), result)) {
+        !vxc_usage_check_growth(fsm, lock->namespace_id, usage_of(lock), result)) {
         return;
     }
     ensure_lock_id(fsm, lock);
@@ -451,17 +453,17 @@ static void apply_acquire(struct vxc_fsm *fsm, const struct vxc_command *command
 /* ---- other commands ---- */
 
 /* Quota bytes of an explicitly created lock. Other locks end with their sessions and cost none. */
-static uint64_t created_cost(const struct vxc_lock *lock)
+static uint64_t created_lock_quota_bytes(const struct vxc_lock *lock)
 {
     return CREATED_COST + lock->name.size;
 }
 
 static void apply_create(struct vxc_fsm *fsm, struct vxc_lock *lock, struct vxc_result *result)
 {
-    if (lock->id == 0 && !vxc_usage_admit(fsm, lock->namespace_id, usage_of(lock), result)) {
+    if (lock->id == 0 && !vxc_usage_check_growth(fsm, lock->namespace_id, usage_of(lock), result)) {
         return;
     }
-    if (!lock->created && !vxc_quota_has_space(fsm, created_cost(lock))) {
+    if (!lock->created && !vxc_quota_has_space(fsm, created_lock_quota_bytes(lock))) {
         vxc_result_fail(result, VXC_ENOSPC, VXC_TEXT_QUOTA);
         return;
     }
@@ -469,7 +471,7 @@ static void apply_create(struct vxc_fsm *fsm, struct vxc_lock *lock, struct vxc_
     ensure_lock_id(fsm, lock);
     if (!lock->created) {
         lock->created = true;
-        vxc_quota_adjust(fsm, (int64_t)created_cost(lock));
+        vxc_quota_adjust(fsm, (int64_t)created_lock_quota_bytes(lock));
         vxc_lock_put(fsm, lock);
     }
 }
@@ -492,7 +494,8 @@ static void apply_cancel(struct vxc_fsm *fsm, const struct vxc_command *command,
         release(fsm, lock);
         result->found = true;
         result->number = 1;
-    } else if (lock->waiter_count > 0 && vxc_waiter_load(fsm, lock->id, ref_of(command), &waiter)) {
+    } else if (lock->waiter_count > 0 &&
+               vxc_waiter_load(fsm, lock->id, waiter_ref_of(command), &waiter)) {
         remove_waiter(fsm, lock, &waiter, false);
         grant_and_store(fsm, lock);
         notify_waiter(fsm, lock, &waiter, VXC_EVENT_LOCK_CANCELED, &outcome);
@@ -517,7 +520,7 @@ static void apply_release(struct vxc_fsm *fsm, const struct vxc_command *command
 static void destroy(struct vxc_fsm *fsm, struct vxc_lock *lock)
 {
     lock->created = false;
-    vxc_quota_adjust(fsm, -(int64_t)created_cost(lock));
+    vxc_quota_adjust(fsm, -(int64_t)created_lock_quota_bytes(lock));
     grant_and_store(fsm, lock);
 }
 
@@ -553,7 +556,7 @@ void vxc_lock_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
     struct vxc_lock lock;
 
     load_for_change(fsm, command, &lock);
-    if (vxc_lock_is_unusable(&lock, result)) {
+    if (vxc_lock_fail_if_name_collides(&lock, result)) {
         return;
     }
     switch (command->op) {
@@ -577,19 +580,19 @@ void vxc_lock_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
     }
 }
 
-void vxc_lock_probe(struct vxc_fsm *fsm, const struct vxc_command *command,
-                    struct vxc_result *before)
+void vxc_lock_look_up_target(struct vxc_fsm *fsm, const struct vxc_command *command,
+                             struct vxc_result *before)
 {
     struct vxc_lock lock;
 
     (void)vxc_lock_load(fsm, command->namespace_id, command->name,
                         &lock); /* id is 0 if the lock does not exist */
-    if (vxc_lock_is_unusable(&lock, before)) {
+    if (vxc_lock_fail_if_name_collides(&lock, before)) {
         return;
     }
-    vxc_lock_hide_marked(fsm, &lock);
+    vxc_lock_hide_marked_holder(fsm, &lock);
     if (command->op == VXC_OP_LOCK_CREATE) {
-        before->number = lock.created ? 0 : (int64_t)created_cost(&lock);
+        before->number = lock.created ? 0 : (int64_t)created_lock_quota_bytes(&lock);
     } else if (lock_is_in_use(&lock)) {
         vxc_result_fail(before, VXC_EBUSY, TEXT_IN_USE);
         return;
@@ -618,7 +621,7 @@ void vxc_lock_release_marked_holder(struct vxc_fsm *fsm, struct vxc_slice row_ke
     }
     lock.key = waiter.lock_key;
     if (vxc_lock_load_row(fsm, &lock)) {
-        (void)release_if_marked(fsm, &lock);
+        (void)release_if_session_marked(fsm, &lock);
     }
 }
 
@@ -643,7 +646,7 @@ void vxc_lock_wait_time_out(struct vxc_fsm *fsm, struct vxc_slice row_key, uint6
     notify_waiter(fsm, &lock, &waiter, VXC_EVENT_LOCK_TIMEOUT, &outcome);
 }
 
-void vxc_lock_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key)
+void vxc_lock_release_owned(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key)
 {
     size_t scratch_size = fsm->scratch.size;
     struct vxc_lock lock;
@@ -659,7 +662,7 @@ void vxc_lock_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key
     fsm->scratch.size = scratch_size; /* free the copied name; a session may own very many locks */
 }
 
-void vxc_lock_wait_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key)
+void vxc_lock_remove_owned_waiter(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key)
 {
     size_t scratch_size = fsm->scratch.size;
     struct vxc_slice body;

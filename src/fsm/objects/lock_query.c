@@ -2,14 +2,15 @@
 #include "fsm/memory.h"
 #include "fsm/objects/lock_row.h"
 
-static void add_owner(struct vxc_fsm *fsm, uint64_t id, struct vxc_buffer *out)
+static void append_session_identity(struct vxc_fsm *fsm, uint64_t id, struct vxc_buffer *out)
 {
     const struct vxc_session *session = id == 0 ? NULL : vxc_session_find(fsm, id);
     struct vxc_slice none = {NULL, 0};
 
     vxc_must(vxc_buffer_put_bytes(out, session == NULL ? none : vxc_session_node_id(session)));
     vxc_must(vxc_buffer_put_bytes(out, session == NULL ? none : vxc_session_client_name(session)));
-    vxc_must(vxc_buffer_put_bytes(out, session == NULL ? none : vxc_session_process(session)));
+    vxc_must(
+        vxc_buffer_put_bytes(out, session == NULL ? none : vxc_session_client_process(session)));
 }
 
 static void encode_lock_record(struct vxc_fsm *fsm, const struct vxc_lock *lock,
@@ -21,7 +22,7 @@ static void encode_lock_record(struct vxc_fsm *fsm, const struct vxc_lock *lock,
     vxc_must(vxc_buffer_put_u64(out, lock->ticket));
     vxc_must(vxc_buffer_put_u64(out, lock->since_ms));
     vxc_must(vxc_buffer_put_u32(out, lock->waiter_count));
-    add_owner(fsm, lock->holder, out);
+    append_session_identity(fsm, lock->holder, out);
 }
 
 static void encode_waiter_record(struct vxc_fsm *fsm, const struct vxc_waiter *waiter,
@@ -32,7 +33,7 @@ static void encode_waiter_record(struct vxc_fsm *fsm, const struct vxc_waiter *w
     vxc_must(vxc_buffer_put_u64(out, waiter->ticket));
     vxc_must(vxc_buffer_put_u64(out, waiter->since_ms));
     vxc_must(vxc_buffer_put_u64(out, waiter->due_ms));
-    add_owner(fsm, waiter->ref.session, out);
+    append_session_identity(fsm, waiter->ref.session, out);
 }
 
 /* Finds a page's first waiter: the one after the cursor (1, session, ticket). */
@@ -106,7 +107,7 @@ static bool read_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice
     if (vxc_lock_decode(body, &lock) != 0) {
         return false;
     }
-    vxc_lock_hide_marked(fsm, &lock);
+    vxc_lock_hide_marked_holder(fsm, &lock);
     encode_lock_record(fsm, &lock, work);
     *row = (struct vxc_page_row){lock.name, vxc_buffer_slice(work), true};
     return true;
@@ -121,8 +122,8 @@ static void query_list(struct vxc_fsm *fsm, const struct vxc_command *query,
                                      .read = read_row};
 
     vxc_row_key_begin(&source.prefix);
-    vxc_row_key_u8(&source.prefix, 'l');
-    vxc_row_key_u64(&source.prefix, query->namespace_id);
+    vxc_row_key_append_u8(&source.prefix, 'l');
+    vxc_row_key_append_u64(&source.prefix, query->namespace_id);
     vxc_page_read_rows(fsm, &source, query->key, query->b, NULL, result);
 }
 
@@ -176,7 +177,7 @@ static bool visit_lock(struct vxc_page *page, const struct vxc_command *query, s
         return true;
     }
     lock.namespace_id = vxc_load_be64(key.data + 1);
-    vxc_lock_hide_marked(fsm, &lock);
+    vxc_lock_hide_marked_holder(fsm, &lock);
     if (!matches_search(query, &lock) ||
         !vxc_fsm_namespace_name(fsm, lock.namespace_id, &namespace_name)) {
         return vxc_page_skip_filtered(page, tail);
@@ -193,8 +194,8 @@ static bool visit_lock(struct vxc_page *page, const struct vxc_command *query, s
 }
 
 /* In a search of one namespace, cursors omit the namespace id, so they cannot lead into another. */
-static void search_held(struct vxc_fsm *fsm, const struct vxc_command *query,
-                        struct vxc_result *result)
+static void search_held_locks(struct vxc_fsm *fsm, const struct vxc_command *query,
+                              struct vxc_result *result)
 {
     struct vxc_slice match = {0}, key, body;
     struct vxc_row_key prefix;
@@ -202,9 +203,9 @@ static void search_held(struct vxc_fsm *fsm, const struct vxc_command *query,
     bool more = false;
 
     vxc_row_key_begin(&prefix);
-    vxc_row_key_u8(&prefix, 'l');
+    vxc_row_key_append_u8(&prefix, 'l');
     if ((query->flags & VXC_COMMAND_ALL_NAMESPACES) == 0) {
-        vxc_row_key_u64(&prefix, query->namespace_id);
+        vxc_row_key_append_u64(&prefix, query->namespace_id);
         match = query->value;
     }
     struct vxc_table_scan *scan =
@@ -223,7 +224,7 @@ static void search_held(struct vxc_fsm *fsm, const struct vxc_command *query,
 }
 
 /* Reads any waiter of the next lock after `id` that has one. */
-static bool find_next_queue(struct vxc_fsm *fsm, uint64_t id, struct vxc_waiter *waiter)
+static bool find_waiter_of_next_lock(struct vxc_fsm *fsm, uint64_t id, struct vxc_waiter *waiter)
 {
     struct vxc_slice key, body;
     struct vxc_row_key from;
@@ -242,8 +243,8 @@ static bool find_next_queue(struct vxc_fsm *fsm, uint64_t id, struct vxc_waiter 
 }
 
 /* Visits only the locks that have a queue, in the order of their ids. A cursor holds an id. */
-static void search_awaited(struct vxc_fsm *fsm, const struct vxc_command *query,
-                           struct vxc_result *result)
+static void search_locks_with_waiters(struct vxc_fsm *fsm, const struct vxc_command *query,
+                                      struct vxc_result *result)
 {
     const struct vxc_row_key none = {0};
     struct vxc_waiter waiter = {0};
@@ -258,7 +259,7 @@ static void search_awaited(struct vxc_fsm *fsm, const struct vxc_command *query,
     }
     waiter.lock_id = cursor.size > 0 ? vxc_load_be64(cursor.data) : 0;
     vxc_page_begin(fsm, &page, query->b);
-    while (!more && find_next_queue(fsm, waiter.lock_id, &waiter)) {
+    while (!more && find_waiter_of_next_lock(fsm, waiter.lock_id, &waiter)) {
         const struct vxc_slice key = vxc_row_key_slice(&waiter.lock_key);
         struct vxc_slice body = {0};
         uint8_t tail[sizeof waiter.lock_id];
@@ -280,15 +281,16 @@ void vxc_lock_query(struct vxc_fsm *fsm, const struct vxc_command *query, struct
         return;
     }
     if (query->op == VXC_OP_LOCK_SEARCH) {
-        (query->a == VXC_SEARCH_AWAITED ? search_awaited : search_held)(fsm, query, result);
+        (query->a == VXC_SEARCH_AWAITED ? search_locks_with_waiters : search_held_locks)(fsm, query,
+                                                                                         result);
         return;
     }
     (void)vxc_lock_load(fsm, query->namespace_id, query->name,
                         &lock); /* id is 0 if the lock does not exist */
-    if (vxc_lock_is_unusable(&lock, result)) {
+    if (vxc_lock_fail_if_name_collides(&lock, result)) {
         return;
     }
-    vxc_lock_hide_marked(fsm, &lock);
+    vxc_lock_hide_marked_holder(fsm, &lock);
     if (query->op == VXC_OP_LOCK_INFO) {
         query_info(fsm, query, &lock, result);
     } else if (query->op == VXC_OP_LOCK_HELD) {

@@ -17,18 +17,18 @@ enum {
 static void lock_key(struct vxc_row_key *key, uint64_t namespace_id, struct vxc_slice name)
 {
     vxc_row_key_begin(key);
-    vxc_row_key_u8(key, 'l');
-    vxc_row_key_u64(key, namespace_id);
-    vxc_row_key_user(key, name);
+    vxc_row_key_append_u8(key, 'l');
+    vxc_row_key_append_u64(key, namespace_id);
+    vxc_row_key_append_user_key(key, name);
 }
 
 void vxc_waiter_key(struct vxc_row_key *key, uint64_t lock_id, struct vxc_waiter_ref ref)
 {
     vxc_row_key_begin(key);
-    vxc_row_key_u8(key, 'w');
-    vxc_row_key_u64(key, lock_id);
-    vxc_row_key_u64(key, ref.session);
-    vxc_row_key_u64(key, ref.ticket);
+    vxc_row_key_append_u8(key, 'w');
+    vxc_row_key_append_u64(key, lock_id);
+    vxc_row_key_append_u64(key, ref.session);
+    vxc_row_key_append_u64(key, ref.ticket);
 }
 
 static struct vxc_waiter_ref read_ref(struct vxc_reader *reader)
@@ -86,7 +86,7 @@ void vxc_lock_put(struct vxc_fsm *fsm, const struct vxc_lock *lock)
     vxc_check(at == head + sizeof head);
     vxc_table_put(fsm->table, VXC_DB_LOCKS, vxc_row_key_slice(&lock->key),
                   vxc_slice(head, sizeof head), lock->name);
-    vxc_skips_on_put(fsm, &lock->key);
+    vxc_skip_cache_on_put(fsm, &lock->key);
 }
 
 int vxc_waiter_decode(struct vxc_slice key, struct vxc_slice body, struct vxc_waiter *waiter)
@@ -176,7 +176,7 @@ bool vxc_lock_load(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice 
     }
     if (vxc_lock_decode(body, lock) != 0) {
         vxc_fsm_report_corruption(fsm, VXC_DB_LOCKS, "malformed lock");
-        lock->id = UINT64_MAX; /* see vxc_lock_is_unusable() */
+        lock->id = UINT64_MAX; /* see vxc_lock_fail_if_name_collides() */
         return false;
     }
     if (lock->key.hashed && !vxc_slice_equal(lock->name, name)) {
@@ -186,7 +186,7 @@ bool vxc_lock_load(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice 
     return true;
 }
 
-void vxc_lock_hide_marked(const struct vxc_fsm *fsm, struct vxc_lock *lock)
+void vxc_lock_hide_marked_holder(const struct vxc_fsm *fsm, struct vxc_lock *lock)
 {
     if (vxc_session_is_marked(fsm, lock->holder)) {
         lock->holder = lock->token = lock->ticket = lock->since_ms = 0;
@@ -201,11 +201,11 @@ bool vxc_lock_row_is_marked(const struct vxc_fsm *fsm, struct vxc_slice body)
     if (!vxc_marks_exist(fsm, VXC_MARK_SESSIONS) || vxc_lock_decode(body, &lock) != 0) {
         return false;
     }
-    vxc_lock_hide_marked(fsm, &lock);
+    vxc_lock_hide_marked_holder(fsm, &lock);
     return lock.id == 0;
 }
 
-bool vxc_lock_is_unusable(const struct vxc_lock *lock, struct vxc_result *result)
+bool vxc_lock_fail_if_name_collides(const struct vxc_lock *lock, struct vxc_result *result)
 {
     if (lock->id != UINT64_MAX) {
         return false;

@@ -76,9 +76,9 @@ bool vxc_lock_load_row(struct vxc_fsm *fsm, struct vxc_lock *lock);
 bool vxc_lock_load(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice name,
                    struct vxc_lock *lock);
 /* For reads: makes a lock held by a marked session appear free, or absent (id 0). */
-void vxc_lock_hide_marked(const struct vxc_fsm *fsm, struct vxc_lock *lock);
+void vxc_lock_hide_marked_holder(const struct vxc_fsm *fsm, struct vxc_lock *lock);
 /* Returns true and fails *result if the load found a hash collision or a malformed row. */
-bool vxc_lock_is_unusable(const struct vxc_lock *lock, struct vxc_result *result);
+bool vxc_lock_fail_if_name_collides(const struct vxc_lock *lock, struct vxc_result *result);
 bool vxc_waiter_load(struct vxc_fsm *fsm, uint64_t lock_id, struct vxc_waiter_ref ref,
                      struct vxc_waiter *waiter);
 /* Loads a waiter that the queue links to. Failure is corruption, which stops the node before the

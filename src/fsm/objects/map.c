@@ -95,9 +95,9 @@ static void write_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
                                   .value = command->value};
     uint64_t old_due_ms = lookup->found ? lookup->old.expires_at_ms : 0;
 
-    if (!vxc_object_admit(fsm, command, lookup->object,
-                          lookup->found ? (int64_t)(size - old_size) : vxc_usage_cost(size),
-                          result)) {
+    if (!vxc_object_check_namespace_limit(
+            fsm, command, lookup->object,
+            lookup->found ? (int64_t)(size - old_size) : vxc_usage_cost(size), result)) {
         return;
     }
     if (size > old_size && !vxc_quota_has_space(fsm, size - old_size + name_cost)) {
@@ -109,7 +109,7 @@ static void write_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
     if (lookup->object == NULL) {
         lookup->object = vxc_object_create(fsm, VXC_WATCH_MAP, command);
         vxc_object_row_key(lookup->object, &lookup->key);
-        vxc_row_key_user(&lookup->key, command->key);
+        vxc_row_key_append_user_key(&lookup->key, command->key);
     }
     if (old_due_ms != 0) {
         vxc_deadline_remove(fsm, old_due_ms, VXC_DEADLINE_MAP_ENTRY,
@@ -121,8 +121,9 @@ static void write_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
         lookup->object->header.flags |= fsm->format >= VXC_FORMAT_MARKS ? VXC_OBJECT_HAS_TTLS : 0;
     }
     vxc_element_put(fsm, VXC_DB_MAPS, &lookup->key, &element);
-    vxc_skips_on_put(fsm, &lookup->key);
-    vxc_object_changed(fsm, lookup->object, lookup->found ? 0 : 1, (int64_t)(size - old_size));
+    vxc_skip_cache_on_put(fsm, &lookup->key);
+    vxc_object_adjust_totals(fsm, lookup->object, lookup->found ? 0 : 1,
+                             (int64_t)(size - old_size));
     if (due_ms != 0 && old_due_ms == 0) {
         fsm->reclaim.added++;
         vxc_usage_on_ttl_added(fsm, command->namespace_id);
@@ -136,7 +137,8 @@ static void remove_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
 
     /* If the expiry horizon has passed the entry, its expiry event was already sent. */
     if (event_type != VXC_EVENT_EXPIRE || fsm->format < VXC_FORMAT_EXPIRY ||
-        !vxc_horizon_covers(fsm, lookup->old.expires_at_ms, vxc_row_key_slice(&lookup->key))) {
+        !vxc_expiry_horizon_has_passed(fsm, lookup->old.expires_at_ms,
+                                       vxc_row_key_slice(&lookup->key))) {
         notify(fsm, event_type, command, lookup);
     }
     if (lookup->old.expires_at_ms != 0) {
@@ -144,7 +146,7 @@ static void remove_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
                             vxc_row_key_slice(&lookup->key), size);
     }
     vxc_table_del(fsm->table, VXC_DB_MAPS, vxc_row_key_slice(&lookup->key));
-    vxc_object_changed(fsm, lookup->object, -1, -(int64_t)size);
+    vxc_object_adjust_totals(fsm, lookup->object, -1, -(int64_t)size);
 }
 
 static void expire_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
@@ -158,19 +160,21 @@ static void expire_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
 
 /* Whether the entry is due but its expiry event is still unsent. A write to it sends that event
  * first instead of waiting. */
-static bool is_late(const struct vxc_fsm *fsm, const struct vxc_element_lookup *lookup)
+static bool is_expired_but_unreported(const struct vxc_fsm *fsm,
+                                      const struct vxc_element_lookup *lookup)
 {
     return lookup->found && lookup->old.expires_at_ms != 0 &&
            lookup->old.expires_at_ms <= fsm->stamp_ms && fsm->format >= VXC_FORMAT_MARKS &&
            !VXC_PLANTED(write_meets_late_entry);
 }
 
-void vxc_map_entry_expire_if_late(struct vxc_fsm *fsm, const struct vxc_command *command)
+void vxc_map_entry_expire_if_overdue(struct vxc_fsm *fsm, const struct vxc_command *command)
 {
     VXC_UNINITIALIZED struct vxc_element_lookup lookup;
     struct vxc_result unused;
 
-    if (vxc_element_find(fsm, VXC_WATCH_MAP, command, &lookup, &unused) && is_late(fsm, &lookup)) {
+    if (vxc_element_find(fsm, VXC_WATCH_MAP, command, &lookup, &unused) &&
+        is_expired_but_unreported(fsm, &lookup)) {
         expire_entry(fsm, command, &lookup);
         vxc_object_drop_empty_transient(fsm, lookup.object);
     }
@@ -182,13 +186,13 @@ static void apply_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
     VXC_UNINITIALIZED struct vxc_element_lookup lookup;
     bool matches;
 
-    if (vxc_op_stores_entry(command->op) && !vxc_map_check_ttl(fsm, command->a, result)) {
+    if (vxc_op_stores_map_entry(command->op) && !vxc_map_check_ttl(fsm, command->a, result)) {
         return;
     }
     if (!vxc_element_find(fsm, VXC_WATCH_MAP, command, &lookup, result)) {
         return;
     }
-    if (lookup.expired || is_late(fsm, &lookup)) {
+    if (lookup.expired || is_expired_but_unreported(fsm, &lookup)) {
         expire_entry(fsm, command, &lookup);
     }
     switch (command->op) {
@@ -256,7 +260,7 @@ static struct vxc_object *map_of(struct vxc_fsm *fsm, struct vxc_slice row_key)
                : NULL;
 }
 
-bool vxc_map_entry_is_current(struct vxc_fsm *fsm, struct vxc_slice row_key)
+bool vxc_map_entry_is_in_live_generation(struct vxc_fsm *fsm, struct vxc_slice row_key)
 {
     struct vxc_object_header map;
 

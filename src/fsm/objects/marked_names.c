@@ -31,23 +31,25 @@ static const struct stage {
     {VXC_DB_LOCKS, 'l', vxc_lock_remove_row}, /* only with VXC_MARK_LOCKS */
 };
 
-static void subject_of(struct vxc_row_key *subject, uint64_t namespace_id, struct vxc_slice name)
+static void build_mark_subject(struct vxc_row_key *subject, uint64_t namespace_id,
+                               struct vxc_slice name)
 {
     vxc_row_key_begin(subject);
-    vxc_row_key_u64(subject, namespace_id);
-    vxc_row_key_user(subject, name);
+    vxc_row_key_append_u64(subject, namespace_id);
+    vxc_row_key_append_user_key(subject, name);
 }
 
-struct vxc_mark *vxc_names_mark(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice prefix)
+struct vxc_mark *vxc_mark_names_with_prefix(struct vxc_fsm *fsm, uint64_t namespace_id,
+                                            struct vxc_slice prefix)
 {
     struct vxc_row_key subject;
 
-    subject_of(&subject, namespace_id, prefix);
+    build_mark_subject(&subject, namespace_id, prefix);
     return vxc_mark_add(fsm, VXC_MARK_NAMES, vxc_row_key_slice(&subject), namespace_id);
 }
 
-const struct vxc_mark *vxc_names_find_mark(const struct vxc_fsm *fsm, uint64_t namespace_id,
-                                           struct vxc_slice name)
+const struct vxc_mark *vxc_mark_find_covering_name(const struct vxc_fsm *fsm, uint64_t namespace_id,
+                                                   struct vxc_slice name)
 {
     VXC_UNINITIALIZED struct vxc_row_key subject;
     const struct vxc_mark *newest = NULL;
@@ -55,7 +57,7 @@ const struct vxc_mark *vxc_names_find_mark(const struct vxc_fsm *fsm, uint64_t n
     if (name.size > VXC_EPHEMERAL_PATTERN_SIZE_MAX) {
         name.size = VXC_EPHEMERAL_PATTERN_SIZE_MAX;
     }
-    subject_of(&subject, namespace_id, name);
+    build_mark_subject(&subject, namespace_id, name);
     for (size_t size = 0; size <= name.size; size++) {
         const struct vxc_mark *mark =
             fsm->marks->prefix_counts[size] == 0
@@ -69,7 +71,7 @@ const struct vxc_mark *vxc_names_find_mark(const struct vxc_fsm *fsm, uint64_t n
     return newest;
 }
 
-bool vxc_names_reclaim(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t *items)
+bool vxc_marked_names_reclaim(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t *items)
 {
     const size_t stage_count =
         sizeof stages / sizeof stages[0] - ((mark->flags & VXC_MARK_LOCKS) == 0);
@@ -84,9 +86,9 @@ bool vxc_names_reclaim(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t *ite
 
     vxc_row_key_begin(&prefix);
     if (stage->tag != NO_TAG) {
-        vxc_row_key_u8(&prefix, stage->tag);
+        vxc_row_key_append_u8(&prefix, stage->tag);
     }
-    vxc_row_key_user(&prefix, mark->subject);
+    vxc_row_key_append_user_key(&prefix, mark->subject);
     if (vxc_mark_next_batch(fsm, mark, stage->db, vxc_row_key_slice(&prefix), &batch)) {
         mark->stage++;
         vxc_mark_set_cursor(fsm, mark, vxc_slice(NULL, 0));
@@ -95,7 +97,8 @@ bool vxc_names_reclaim(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t *ite
         const struct vxc_slice key = vxc_row_key_slice(&batch.keys[i]);
 
         if (vxc_table_get(fsm->table, stage->db, key, &body) == 0 &&
-            (stage->db == VXC_DB_LOCKS || vxc_row_is_absent(fsm, stage->db, key, body))) {
+            (stage->db == VXC_DB_LOCKS ||
+             vxc_row_is_expired_or_marked(fsm, stage->db, key, body))) {
             stage->remove(fsm, key, body);
         }
     }

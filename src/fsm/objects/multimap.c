@@ -59,12 +59,12 @@ struct key_lookup {
 
 /* ---- rows ---- */
 
-static void key_row_key(const struct vxc_object *object, struct vxc_slice key,
-                        struct vxc_row_key *row)
+static void build_count_row_key(const struct vxc_object *object, struct vxc_slice key,
+                                struct vxc_row_key *row)
 {
     vxc_object_row_key(object, row);
-    vxc_row_key_u8(row, KEY_TAG);
-    vxc_row_key_user(row, key);
+    vxc_row_key_append_u8(row, KEY_TAG);
+    vxc_row_key_append_user_key(row, key);
 }
 
 /* Builds the row prefix shared by all entries of a key. */
@@ -75,9 +75,9 @@ static void entry_prefix(const struct vxc_row_key *key_row, struct vxc_row_key *
     memcpy(row->data, key_row->data, VXC_ROW_ELEMENT_KEY_MIN);
     row->size = VXC_ROW_ELEMENT_KEY_MIN;
     row->hashed = key_row->hashed;
-    vxc_row_key_u8(row, VALUE_TAG);
-    vxc_row_key_u8(row, (uint8_t)(part_size >> 8));
-    vxc_row_key_u8(row, (uint8_t)part_size);
+    vxc_row_key_append_u8(row, VALUE_TAG);
+    vxc_row_key_append_u8(row, (uint8_t)(part_size >> 8));
+    vxc_row_key_append_u8(row, (uint8_t)part_size);
     memcpy(row->data + row->size, key_row->data + KEY_OFFSET, part_size);
     row->size = (uint16_t)(row->size + part_size);
 }
@@ -90,7 +90,7 @@ static void entry_row_key(const struct vxc_row_key *key_row, struct vxc_slice va
 
     entry_prefix(key_row, row);
     hashed = value.size > (size_t)VXC_ROW_KEY_SIZE_MAX - 1 - row->size;
-    vxc_row_key_u8(row, hashed ? VALUE_HASHED : VALUE_PLAIN);
+    vxc_row_key_append_u8(row, hashed ? VALUE_HASHED : VALUE_PLAIN);
     if (hashed) {
         vxc_sha256(value, digest);
         value = vxc_slice(digest, VALUE_HASH_SIZE);
@@ -115,18 +115,18 @@ static void put_entry_row(struct vxc_fsm *fsm, const struct vxc_row_key *row,
                           const struct vxc_command *command)
 {
     vxc_buffer_clear(&fsm->row_head);
-    if (vxc_buffer_put_u64(&fsm->row_head, vxc_fsm_version(fsm)) != 0 ||
+    if (vxc_buffer_put_u64(&fsm->row_head, vxc_fsm_current_row_version(fsm)) != 0 ||
         vxc_buffer_put_bytes(&fsm->row_head, command->key) != 0) {
         vxc_fatal("out of memory for a row header");
     }
     vxc_table_put(fsm->table, VXC_DB_MULTIMAPS, vxc_row_key_slice(row),
                   vxc_buffer_slice(&fsm->row_head), command->value);
-    vxc_skips_on_put(fsm, row);
+    vxc_skip_cache_on_put(fsm, row);
 }
 
 /* Writes the key's row with its new number of entries, or drops it at zero. */
-static void put_key_row(struct vxc_fsm *fsm, const struct vxc_row_key *row, struct vxc_slice key,
-                        uint64_t count)
+static void put_count_row(struct vxc_fsm *fsm, const struct vxc_row_key *row, struct vxc_slice key,
+                          uint64_t count)
 {
     uint8_t raw[8];
     struct vxc_element element = {.version = fsm->index, .key = key, .value = {raw, sizeof raw}};
@@ -169,12 +169,12 @@ static void reclaim_entry(struct vxc_fsm *fsm, struct vxc_object *object,
     if (vxc_marks_exist(fsm, VXC_MARK_VALUES) &&
         vxc_table_get(fsm->table, VXC_DB_MULTIMAPS, key, &body) == 0 &&
         vxc_multimap_row_is_marked(fsm, key, body) && entry_decode(body, &entry) == 0) {
-        vxc_object_changed(fsm, object, 0, -(int64_t)(entry.key.size + entry.value.size));
+        vxc_object_adjust_totals(fsm, object, 0, -(int64_t)(entry.key.size + entry.value.size));
         vxc_table_del(fsm->table, VXC_DB_MULTIMAPS, key);
     }
 }
 
-bool vxc_values_reclaim(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t *items)
+bool vxc_multimap_reclaim_marked_values(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t *items)
 {
     struct vxc_object *object =
         vxc_object_find_by_id(fsm, VXC_WATCH_MULTIMAP, vxc_load_be64(mark->subject.data));
@@ -212,7 +212,7 @@ static bool find_key(struct vxc_fsm *fsm, const struct vxc_command *command,
     if (lookup->object == NULL) {
         return true;
     }
-    key_row_key(lookup->object, command->key, &lookup->row);
+    build_count_row_key(lookup->object, command->key, &lookup->row);
     if (vxc_table_get(fsm->table, VXC_DB_MULTIMAPS, vxc_row_key_slice(&lookup->row), &body) != 0) {
         return true;
     }
@@ -256,8 +256,8 @@ static bool has_entry(struct vxc_fsm *fsm, const struct vxc_row_key *row, struct
     return true;
 }
 
-uint64_t vxc_multimap_range(struct vxc_fsm *fsm, const struct vxc_command *command,
-                            struct vxc_row_key *prefix)
+uint64_t vxc_multimap_get_row_prefix(struct vxc_fsm *fsm, const struct vxc_command *command,
+                                     struct vxc_row_key *prefix)
 {
     struct vxc_result unused;
     struct key_lookup lookup;
@@ -275,29 +275,30 @@ uint64_t vxc_multimap_range(struct vxc_fsm *fsm, const struct vxc_command *comma
         return 0;
     }
     vxc_object_row_key(lookup.object, prefix);
-    vxc_row_key_u8(prefix, command->op == VXC_OP_MULTIMAP_SCAN && command->a == VXC_SCAN_KEYS
-                               ? KEY_TAG
-                               : VALUE_TAG);
+    vxc_row_key_append_u8(prefix, command->op == VXC_OP_MULTIMAP_SCAN && command->a == VXC_SCAN_KEYS
+                                      ? KEY_TAG
+                                      : VALUE_TAG);
     return lookup.object->header.count;
 }
 
 /* ---- searches for a value, which has no index ---- */
 
 /* A search is identified by the multimap of `row` and the hash of the value. */
-static struct vxc_skip_start search_id(const struct vxc_row_key *row, struct vxc_slice value)
+static struct vxc_scan_start value_search_cache_key(const struct vxc_row_key *row,
+                                                    struct vxc_slice value)
 {
-    struct vxc_skip_start start = {.key.size = VXC_ROW_ELEMENT_KEY_MIN + 32};
+    struct vxc_scan_start start = {.key.size = VXC_ROW_ELEMENT_KEY_MIN + 32};
 
     memcpy(start.key.data, row->data, VXC_ROW_ELEMENT_KEY_MIN);
     vxc_sha256(value, start.key.data + VXC_ROW_ELEMENT_KEY_MIN);
     return start;
 }
 
-static void rewind_search(struct vxc_fsm *fsm, const struct vxc_row_key *row,
-                          struct vxc_slice value)
+static void rewind_value_search_to_row(struct vxc_fsm *fsm, const struct vxc_row_key *row,
+                                       struct vxc_slice value)
 {
-    const struct vxc_skip_start start = search_id(row, value);
-    struct vxc_skip *skip = vxc_skips_find(fsm->searches, &start);
+    const struct vxc_scan_start start = value_search_cache_key(row, value);
+    struct vxc_skip_range *skip = vxc_skip_cache_find(fsm->value_search_cache, &start);
 
     if (skip != NULL &&
         vxc_slice_compare(vxc_row_key_slice(row), vxc_row_key_slice(&skip->end)) < 0 &&
@@ -306,25 +307,26 @@ static void rewind_search(struct vxc_fsm *fsm, const struct vxc_row_key *row,
     }
 }
 
-enum search { SEARCH_ABSENT, SEARCH_FOUND, SEARCH_INCOMPLETE };
+enum value_search_outcome { SEARCH_ABSENT, SEARCH_FOUND, SEARCH_INCOMPLETE };
 
 /* With is_step, stops after one step's work. Otherwise runs to the end, which only the query itself
  * may do. */
-static enum search search(struct vxc_fsm *fsm, const struct vxc_command *query, bool is_step)
+static enum value_search_outcome
+continue_value_search(struct vxc_fsm *fsm, const struct vxc_command *query, bool is_step)
 {
-    const uint64_t work_end = is_step ? vxc_fsm_work(fsm) + VXC_WORK_PER_STEP : UINT64_MAX;
-    enum search outcome = SEARCH_ABSENT;
+    const uint64_t work_end = is_step ? vxc_fsm_work_done(fsm) + VXC_WORK_PER_STEP : UINT64_MAX;
+    enum value_search_outcome outcome = SEARCH_ABSENT;
     struct vxc_table_scan *scan;
     struct vxc_row_key prefix;
     struct vxc_slice key, body;
     struct entry entry;
 
-    if (vxc_multimap_range(fsm, query, &prefix) == 0) {
+    if (vxc_multimap_get_row_prefix(fsm, query, &prefix) == 0) {
         return SEARCH_ABSENT;
     }
-    const struct vxc_skip_start start = search_id(&prefix, query->value);
-    const struct vxc_skip *known = vxc_skips_find(fsm->searches, &start);
-    struct vxc_skip *skip = vxc_skips_claim(&fsm->searches, &start);
+    const struct vxc_scan_start start = value_search_cache_key(&prefix, query->value);
+    const struct vxc_skip_range *known = vxc_skip_cache_find(fsm->value_search_cache, &start);
+    struct vxc_skip_range *skip = vxc_skip_cache_claim_slot(&fsm->value_search_cache, &start);
     struct vxc_row_key last = known != NULL ? known->end : prefix;
 
     scan = vxc_table_scan_open(fsm->table, VXC_DB_MULTIMAPS, vxc_row_key_slice(&prefix),
@@ -336,21 +338,23 @@ static enum search search(struct vxc_fsm *fsm, const struct vxc_command *query, 
         if (vxc_slice_equal(entry.value, query->value) &&
             !vxc_multimap_row_is_marked(fsm, key, body)) {
             outcome = SEARCH_FOUND;
-        } else if (rows > 0 && vxc_fsm_work(fsm) >= work_end) {
+        } else if (rows > 0 && vxc_fsm_work_done(fsm) >= work_end) {
             outcome = SEARCH_INCOMPLETE;
         }
     }
     vxc_table_scan_close(scan);
     if (skip != NULL) {
-        *skip = (struct vxc_skip){.start = start, .end = last};
-        vxc_skips_reserve(fsm->searches, skip, outcome == SEARCH_INCOMPLETE);
+        *skip = (struct vxc_skip_range){.start = start, .end = last};
+        vxc_skip_cache_set_slot_reserved(fsm->value_search_cache, skip,
+                                         outcome == SEARCH_INCOMPLETE);
     }
     return outcome;
 }
 
-bool vxc_fsm_search_must_wait(struct vxc_fsm *fsm, const struct vxc_command *query)
+bool vxc_fsm_value_search_needs_more_turns(struct vxc_fsm *fsm, const struct vxc_command *query)
 {
-    return !VXC_PLANTED(search_takes_one_turn) && search(fsm, query, true) == SEARCH_INCOMPLETE;
+    return !VXC_PLANTED(search_takes_one_turn) &&
+           continue_value_search(fsm, query, true) == SEARCH_INCOMPLETE;
 }
 
 /* ---- changes ---- */
@@ -369,7 +373,8 @@ static void put_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
             return;
         }
     }
-    if (!vxc_object_admit(fsm, command, lookup->object, vxc_usage_cost(size), result)) {
+    if (!vxc_object_check_namespace_limit(fsm, command, lookup->object, vxc_usage_cost(size),
+                                          result)) {
         return;
     }
     if (!vxc_quota_has_space(fsm, size + name_cost)) {
@@ -378,16 +383,16 @@ static void put_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
     }
     if (lookup->object == NULL) {
         lookup->object = vxc_object_create(fsm, VXC_WATCH_MULTIMAP, command);
-        key_row_key(lookup->object, command->key, &lookup->row);
+        build_count_row_key(lookup->object, command->key, &lookup->row);
         entry_row_key(&lookup->row, command->value, &row);
     }
     reclaim_entry(fsm, lookup->object, &row);
     put_entry_row(fsm, &row, command);
-    if (vxc_skips_cover_object(fsm->searches, &row)) {
-        rewind_search(fsm, &row, command->value);
+    if (vxc_skip_cache_has_range_in_object(fsm->value_search_cache, &row)) {
+        rewind_value_search_to_row(fsm, &row, command->value);
     }
-    put_key_row(fsm, &lookup->row, command->key, lookup->found ? lookup->count + 1 : 1);
-    vxc_object_changed(fsm, lookup->object, 1, (int64_t)size);
+    put_count_row(fsm, &lookup->row, command->key, lookup->found ? lookup->count + 1 : 1);
+    vxc_object_adjust_totals(fsm, lookup->object, 1, (int64_t)size);
     result->found = true;
     vxc_object_notify(fsm, VXC_EVENT_PUT, VXC_WATCH_MULTIMAP, command, command->key,
                       command->value);
@@ -404,9 +409,9 @@ static void remove_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
         return;
     }
     vxc_table_del(fsm->table, VXC_DB_MULTIMAPS, vxc_row_key_slice(&row));
-    put_key_row(fsm, &lookup->row, command->key, lookup->count - 1);
-    vxc_object_changed(fsm, lookup->object, -1,
-                       -(int64_t)(command->key.size + command->value.size));
+    put_count_row(fsm, &lookup->row, command->key, lookup->count - 1);
+    vxc_object_adjust_totals(fsm, lookup->object, -1,
+                             -(int64_t)(command->key.size + command->value.size));
     vxc_object_drop_empty_transient(fsm, lookup->object);
     result->found = true;
     vxc_object_notify(fsm, VXC_EVENT_REMOVE, VXC_WATCH_MULTIMAP, command, command->key,
@@ -469,7 +474,7 @@ static bool step_removal(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_
                                         .name = object->header.name};
 
     vxc_table_del(fsm->table, VXC_DB_MULTIMAPS, vxc_row_key_slice(&removal->row));
-    vxc_object_changed(fsm, object, -(int64_t)removal->count, -(int64_t)removal->size);
+    vxc_object_adjust_totals(fsm, object, -(int64_t)removal->count, -(int64_t)removal->size);
     result->found = true;
     result->number = (int64_t)removal->count;
     vxc_object_notify(fsm, VXC_EVENT_REMOVE, VXC_WATCH_MULTIMAP, &command,
@@ -493,7 +498,7 @@ static void remove_key(struct vxc_fsm *fsm, const struct vxc_command *command,
     entry_prefix(&lookup->row, &prefix);
     /* If the key has a mark, any number of old rows may remain, so extend the mark. */
     removal->is_marked = vxc_mark_find(fsm, VXC_MARK_VALUES, vxc_row_key_slice(&prefix)) != NULL ||
-                         !vxc_removal_try_charge(fsm, lookup->count);
+                         !vxc_try_charge_removal_budget(fsm, lookup->count);
     if (removal->is_marked) {
         removal->count = lookup->count;
         vxc_mark_add(fsm, VXC_MARK_VALUES, vxc_row_key_slice(&prefix), command->namespace_id)
@@ -509,8 +514,8 @@ static void remove_key(struct vxc_fsm *fsm, const struct vxc_command *command,
     vxc_task_run(fsm, &removal->task, result);
 }
 
-static void apply_key(struct vxc_fsm *fsm, const struct vxc_command *command,
-                      struct vxc_result *result)
+static void apply_command_on_key(struct vxc_fsm *fsm, const struct vxc_command *command,
+                                 struct vxc_result *result)
 {
     struct key_lookup lookup;
 
@@ -542,7 +547,7 @@ void vxc_multimap_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
     case VXC_OP_MULTIMAP_PUT:
     case VXC_OP_MULTIMAP_REMOVE:
     case VXC_OP_MULTIMAP_REMOVE_KEY:
-        apply_key(fsm, command, result);
+        apply_command_on_key(fsm, command, result);
         break;
     default:
         vxc_result_unimplemented(result);
@@ -550,8 +555,8 @@ void vxc_multimap_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
     }
 }
 
-void vxc_multimap_probe(struct vxc_fsm *fsm, const struct vxc_command *command,
-                        struct vxc_result *before)
+void vxc_multimap_look_up_target(struct vxc_fsm *fsm, const struct vxc_command *command,
+                                 struct vxc_result *before)
 {
     struct key_lookup lookup;
     struct vxc_row_key row;
@@ -666,7 +671,7 @@ static void query_scan(struct vxc_fsm *fsm, const struct vxc_command *query,
                         "the scan mode must be 1 (keys), 2 (values) or 3 (entries)");
         return;
     }
-    if (vxc_multimap_range(fsm, query, &prefix) == 0) {
+    if (vxc_multimap_get_row_prefix(fsm, query, &prefix) == 0) {
         return_empty_page(fsm, result);
     } else if (query->a == VXC_SCAN_KEYS) {
         scan_keys(fsm, &prefix, query, result);
@@ -721,7 +726,7 @@ void vxc_multimap_query(struct vxc_fsm *fsm, const struct vxc_command *query,
         query_scan(fsm, query, result);
         break;
     case VXC_OP_MULTIMAP_CONTAINS_VALUE:
-        result->found = search(fsm, query, false) == SEARCH_FOUND;
+        result->found = continue_value_search(fsm, query, false) == SEARCH_FOUND;
         break;
     case VXC_OP_MULTIMAP_GET:
     case VXC_OP_MULTIMAP_CONTAINS_KEY:

@@ -34,8 +34,8 @@ struct vxc_namespace_index {
 static void row_key_of(struct vxc_slice name, struct vxc_row_key *key)
 {
     vxc_row_key_begin(key);
-    vxc_row_key_u8(key, TAG);
-    vxc_row_key_user(key, name);
+    vxc_row_key_append_u8(key, TAG);
+    vxc_row_key_append_user_key(key, name);
 }
 
 /* Whether the namespace's row exists. On a hash collision, returns false and fails *result. */
@@ -235,7 +235,7 @@ static void query_list(struct vxc_fsm *fsm, const struct vxc_command *query,
         .db = VXC_DB_NAMESPACES, .corruption_text = "malformed namespace", .read = read_row};
 
     vxc_row_key_begin(&source.prefix);
-    vxc_row_key_u8(&source.prefix, TAG);
+    vxc_row_key_append_u8(&source.prefix, TAG);
     vxc_page_read_rows(fsm, &source, query->key, query->b, &unnamed, result);
 }
 

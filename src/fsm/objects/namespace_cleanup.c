@@ -20,7 +20,7 @@ enum {
 
 /* ---- pruning ---- */
 
-struct prune {
+struct prune_task {
     struct vxc_task task;
     struct vxc_row_key last; /* last key examined in `names`, or just the kind's prefix */
     bool after;              /* `last` itself was examined */
@@ -28,7 +28,7 @@ struct prune {
     int64_t destroyed;
 };
 
-static void prune_object(struct vxc_fsm *fsm, struct prune *p, uint64_t id)
+static void prune_object(struct vxc_fsm *fsm, struct prune_task *p, uint64_t id)
 {
     const enum vxc_watch_kind kind = p->last.data[0];
     const struct vxc_object *object = vxc_object_find_by_id(fsm, kind, id);
@@ -46,7 +46,7 @@ static void prune_object(struct vxc_fsm *fsm, struct prune *p, uint64_t id)
     }
 }
 
-static void set_cursor(struct vxc_fsm *fsm, const struct prune *p, struct vxc_result *result)
+static void set_cursor(struct vxc_fsm *fsm, const struct prune_task *p, struct vxc_result *result)
 {
     struct vxc_row_key tail;
     struct vxc_page page;
@@ -61,7 +61,7 @@ static void set_cursor(struct vxc_fsm *fsm, const struct prune *p, struct vxc_re
 
 static bool prune_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_result *result)
 {
-    struct prune *p = (struct prune *)task;
+    struct prune_task *p = (struct prune_task *)task;
     struct vxc_table_scan *scan =
         vxc_table_scan_open(fsm->table, VXC_DB_NAMES, vxc_slice(p->last.data, NAME_OFFSET),
                             vxc_row_key_slice(&p->last), p->after);
@@ -104,7 +104,7 @@ static void apply_prune(struct vxc_fsm *fsm, const struct vxc_command *command,
 {
     const bool has_cursor = command->key.data != NULL;
     struct vxc_row_key start, from;
-    struct prune *p;
+    struct prune_task *p;
 
     /* The cursor is (kind, name), but the row key is (kind, namespace id, name). Decode it at an
      * offset that puts the name in place; kind and id are written below. */
@@ -135,8 +135,8 @@ static bool has_registrations(struct vxc_fsm *fsm, uint64_t id)
     bool has;
 
     vxc_row_key_begin(&prefix);
-    vxc_row_key_u8(&prefix, VXC_ADDRESS_TAG);
-    vxc_row_key_u64(&prefix, id);
+    vxc_row_key_append_u8(&prefix, VXC_ADDRESS_TAG);
+    vxc_row_key_append_u64(&prefix, id);
     scan = vxc_table_scan_open(fsm->table, VXC_DB_REGISTRATIONS, vxc_row_key_slice(&prefix),
                                vxc_row_key_slice(&prefix), false);
     has = vxc_table_scan_next(scan, &key, &body);
@@ -173,7 +173,7 @@ static void apply_remove(struct vxc_fsm *fsm, const struct vxc_command *command,
                         "when their sessions have ended");
         return;
     }
-    vxc_names_mark(fsm, id, vxc_slice(NULL, 0))->flags |= VXC_MARK_LOCKS;
+    vxc_mark_names_with_prefix(fsm, id, vxc_slice(NULL, 0))->flags |= VXC_MARK_LOCKS;
     vxc_limits_drop_namespace(fsm, id);
     vxc_node_registry_drop(fsm, id);
     vxc_namespace_drop(fsm, command->name);

@@ -13,24 +13,24 @@
 #include "fsm/objects/element.h"
 #include "fsm/objects/skip.h"
 
-struct usage {
+struct usage_totals {
     uint64_t namespace_id;
     uint64_t objects, entries, bytes, largest_bytes;
     struct vxc_buffer largest;
 };
 
-struct walk {
+struct usage_scan {
     struct vxc_fsm *fsm;
     const struct vxc_command *query;
     struct vxc_page page;
     struct vxc_row_key position; /* the kind, then the tail of the last row key */
     uint32_t rows;
-    struct usage usage; /* totals of the current kind and namespace */
+    struct usage_totals usage; /* totals of the current kind and namespace */
 };
 
-static void flush_usage(struct walk *w)
+static void add_totals_to_page(struct usage_scan *w)
 {
-    struct usage *u = &w->usage;
+    struct usage_totals *u = &w->usage;
     struct vxc_buffer record = {0};
     struct vxc_slice name;
 
@@ -47,7 +47,7 @@ static void flush_usage(struct walk *w)
     }
     vxc_buffer_free(&record);
     vxc_buffer_free(&u->largest);
-    *u = (struct usage){0};
+    *u = (struct usage_totals){0};
 }
 
 /* Describes a counter like an object with one entry. */
@@ -66,10 +66,10 @@ static bool read_counter(struct vxc_slice key, struct vxc_slice body,
     return true;
 }
 
-static void add_row(struct walk *w, enum vxc_database db, struct vxc_slice key,
+static void add_row(struct usage_scan *w, enum vxc_database db, struct vxc_slice key,
                     struct vxc_slice body)
 {
-    struct usage *u = &w->usage;
+    struct usage_totals *u = &w->usage;
     struct vxc_object_header header;
 
     if (db == VXC_DB_COUNTERS ? !read_counter(key, body, &header)
@@ -78,7 +78,7 @@ static void add_row(struct walk *w, enum vxc_database db, struct vxc_slice key,
         return;
     }
     if (header.namespace_id != u->namespace_id) {
-        flush_usage(w);
+        add_totals_to_page(w);
         u->namespace_id = header.namespace_id;
     }
     if (u->objects++ == 0 || header.bytes > u->largest_bytes) {
@@ -91,7 +91,8 @@ static void add_row(struct walk *w, enum vxc_database db, struct vxc_slice key,
 }
 
 /* Continues with the objects of the current kind. True if the page fills up first. */
-static bool walk_kind(struct walk *w, struct vxc_slice cursor, struct vxc_result *result)
+static bool scan_objects_of_kind(struct usage_scan *w, struct vxc_slice cursor,
+                                 struct vxc_result *result)
 {
     const uint8_t kind = w->position.data[0];
     const enum vxc_database db = kind == VXC_WATCH_COUNTER ? VXC_DB_COUNTERS : VXC_DB_NAMES;
@@ -100,10 +101,10 @@ static bool walk_kind(struct walk *w, struct vxc_slice cursor, struct vxc_result
     bool is_complete = false;
 
     if (db == VXC_DB_NAMES) {
-        vxc_row_key_u8(&prefix, kind);
+        vxc_row_key_append_u8(&prefix, kind);
     }
     if ((w->query->flags & VXC_COMMAND_ALL_NAMESPACES) == 0) {
-        vxc_row_key_u64(&prefix, w->query->namespace_id);
+        vxc_row_key_append_u64(&prefix, w->query->namespace_id);
     }
     struct vxc_table_scan *scan =
         vxc_page_open_scan(w->fsm, db, &prefix, vxc_slice(NULL, 0), cursor, result);
@@ -112,16 +113,16 @@ static bool walk_kind(struct walk *w, struct vxc_slice cursor, struct vxc_result
         return true;
     }
     while (!is_complete && vxc_table_scan_next(scan, &key, &body)) {
-        if (!vxc_row_is_absent(w->fsm, db, key, body)) {
+        if (!vxc_row_is_expired_or_marked(w->fsm, db, key, body)) {
             add_row(w, db, key, body);
         }
         memcpy(w->position.data + 1, key.data + prefix.size, key.size - prefix.size);
         w->position.size = (uint16_t)(1 + key.size - prefix.size);
         is_complete = ++w->rows >= VXC_USAGE_PAGE_OBJECTS_MAX || !vxc_page_has_space(&w->page, 0) ||
-                      vxc_page_is_stalled(&w->page);
+                      vxc_page_has_exceeded_stall_limit(&w->page);
     }
     vxc_table_scan_close(scan);
-    flush_usage(w);
+    add_totals_to_page(w);
     return is_complete;
 }
 
@@ -129,12 +130,12 @@ void vxc_namespace_usage_query(struct vxc_fsm *fsm, const struct vxc_command *qu
                                struct vxc_result *result)
 {
     const struct vxc_row_key none = {0};
-    struct walk w = {.fsm = fsm, .query = query};
+    struct usage_scan w = {.fsm = fsm, .query = query};
     struct vxc_buffer cursor = {0}; /* cursor within the first kind */
     bool more;
 
     if (query->key.data == NULL) {
-        vxc_row_key_u8(&w.position, VXC_WATCH_MAP);
+        vxc_row_key_append_u8(&w.position, VXC_WATCH_MAP);
     } else if (vxc_page_start_key(&none, query->key, &w.position) && w.position.size > 0 &&
                w.position.data[0] >= VXC_WATCH_MAP && w.position.data[0] <= VXC_WATCH_COUNTER) {
         vxc_page_encode_cursor(&cursor, vxc_slice(w.position.data + 1, w.position.size - 1u));
@@ -143,10 +144,10 @@ void vxc_namespace_usage_query(struct vxc_fsm *fsm, const struct vxc_command *qu
         return;
     }
     vxc_page_begin(fsm, &w.page, 0);
-    more = walk_kind(&w, vxc_slice(cursor.data, cursor.size), result);
+    more = scan_objects_of_kind(&w, vxc_slice(cursor.data, cursor.size), result);
     while (!more && w.position.data[0] < VXC_WATCH_COUNTER) {
         w.position.data[0]++;
-        more = walk_kind(&w, vxc_slice(NULL, 0), result);
+        more = scan_objects_of_kind(&w, vxc_slice(NULL, 0), result);
     }
     if (result->code == 0) {
         vxc_page_set_cursor(&w.page, vxc_row_key_slice(&w.position));

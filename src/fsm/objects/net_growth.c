@@ -7,7 +7,7 @@
 
 #include <stdlib.h>
 
-struct write {
+struct pending_write {
     uint8_t kind;      /* enum vxc_watch_kind */
     uint16_t effect;   /* enum vxc_op_effect */
     uint32_t position; /* 1-based position in the list */
@@ -19,12 +19,12 @@ struct write {
 };
 
 /* Counters and locks are single items without an object around them. */
-static bool has_object(const struct write *write)
+static bool targets_collection(const struct pending_write *write)
 {
     return write->kind != VXC_WATCH_COUNTER && write->kind != VXC_WATCH_LOCK;
 }
 
-static bool is_on_item(const struct write *write)
+static bool targets_single_item(const struct pending_write *write)
 {
     return (write->effect & VXC_EFFECTS_ITEM) != 0;
 }
@@ -32,16 +32,16 @@ static bool is_on_item(const struct write *write)
 void vxc_net_growth_add(struct vxc_buffer *writes, const struct vxc_command *command,
                         const struct vxc_result *before)
 {
-    struct write write = {.kind = vxc_op_info(command->op)->object,
-                          .effect = vxc_op_info(command->op)->effect,
-                          .position = (uint32_t)(writes->size / sizeof write) + 1,
-                          .name = command->name};
+    struct pending_write write = {.kind = vxc_op_info(command->op)->object,
+                                  .effect = vxc_op_info(command->op)->effect,
+                                  .position = (uint32_t)(writes->size / sizeof write) + 1,
+                                  .name = command->name};
     size_t size;
 
     if (!vxc_op_has_effect(command->op, VXC_EFFECTS_OBJECT | VXC_EFFECTS_ITEM)) {
         return;
     }
-    if (has_object(&write)) {
+    if (targets_collection(&write)) {
         write.key = command->key;
         write.value = write.kind == VXC_WATCH_MULTIMAP ? command->value : vxc_slice(NULL, 0);
         size = write.key.size + write.value.size;
@@ -53,15 +53,15 @@ void vxc_net_growth_add(struct vxc_buffer *writes, const struct vxc_command *com
     vxc_must(vxc_buffer_append(writes, &write, sizeof write));
 }
 
-static int compare_objects(const struct write *a, const struct write *b)
+static int compare_objects(const struct pending_write *a, const struct pending_write *b)
 {
     return a->kind != b->kind ? a->kind - b->kind : vxc_slice_compare(a->name, b->name);
 }
 
 /* Orders the writes within one object; writes to the object itself come first. */
-static int compare_items(const struct write *a, const struct write *b)
+static int compare_items(const struct pending_write *a, const struct pending_write *b)
 {
-    int order = is_on_item(a) - is_on_item(b);
+    int order = targets_single_item(a) - targets_single_item(b);
 
     order = order != 0 ? order : vxc_slice_compare(a->key, b->key);
     return order != 0 ? order : vxc_slice_compare(a->value, b->value);
@@ -69,8 +69,8 @@ static int compare_items(const struct write *a, const struct write *b)
 
 static int compare_writes(const void *left, const void *right)
 {
-    const struct write *a = left;
-    const struct write *b = right;
+    const struct pending_write *a = left;
+    const struct pending_write *b = right;
     int order = compare_objects(a, b);
 
     order = order != 0 ? order : compare_items(a, b);
@@ -78,8 +78,8 @@ static int compare_writes(const void *left, const void *right)
 }
 
 /* The highest possible cost of an item after its writes that follow position `after`. */
-static int64_t cost_after_writes(const struct write *w, const struct write *end, uint32_t after,
-                                 int64_t cost)
+static int64_t cost_after_writes(const struct pending_write *w, const struct pending_write *end,
+                                 uint32_t after, int64_t cost)
 {
     bool maybe_absent = cost == 0;
 
@@ -112,12 +112,13 @@ static int64_t cost_after_writes(const struct write *w, const struct write *end,
 }
 
 /* `emptied`: the position of the last clear or destroy, 0 = none. */
-static int64_t growth_of_items(const struct write *first, const struct write *end, uint32_t emptied)
+static int64_t growth_of_items(const struct pending_write *first, const struct pending_write *end,
+                               uint32_t emptied)
 {
     int64_t growth = 0;
 
-    for (const struct write *next = first; first < end; first = next) {
-        const int64_t before = emptied == 0 && is_on_item(first) ? first->cost_before : 0;
+    for (const struct pending_write *next = first; first < end; first = next) {
+        const int64_t before = emptied == 0 && targets_single_item(first) ? first->cost_before : 0;
 
         while (next < end && compare_items(first, next) == 0) {
             next++;
@@ -128,13 +129,13 @@ static int64_t growth_of_items(const struct write *first, const struct write *en
 }
 
 static int64_t growth_of_object(struct vxc_fsm *fsm, uint64_t namespace_id,
-                                const struct write *first, const struct write *end)
+                                const struct pending_write *first, const struct pending_write *end)
 {
     uint32_t created = 0, emptied = 0, destroyed = 0; /* position of the last such write */
     struct vxc_object *object = NULL;
     int64_t growth;
 
-    for (const struct write *w = first; w < end; w++) {
+    for (const struct pending_write *w = first; w < end; w++) {
         const enum vxc_op_effect effect = w->effect;
 
         if ((effect & (VXC_EFFECT_CREATE | VXC_EFFECTS_PUT)) != 0) {
@@ -146,7 +147,7 @@ static int64_t growth_of_object(struct vxc_fsm *fsm, uint64_t namespace_id,
         }
     }
     growth = growth_of_items(first, end, emptied);
-    if (!has_object(first)) {
+    if (!targets_collection(first)) {
         return growth;
     }
     /* The transaction's preflight has rejected colliding names. */
@@ -167,7 +168,7 @@ static int64_t growth_of_object(struct vxc_fsm *fsm, uint64_t namespace_id,
 
 int64_t vxc_net_growth(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_buffer *writes)
 {
-    struct write *all = (struct write *)(void *)writes->data;
+    struct pending_write *all = (struct pending_write *)(void *)writes->data;
     const size_t count = writes->size / sizeof *all;
     int64_t growth = 0;
 

@@ -85,7 +85,7 @@ static void write_header(struct vxc_fsm *fsm, const struct vxc_object *object)
     struct vxc_row_key key;
 
     vxc_row_key_begin(&key);
-    vxc_row_key_u64(&key, object->id);
+    vxc_row_key_append_u64(&key, object->id);
     vxc_store_u64(body, header->generation);
     vxc_store_u64(body + VXC_ROW_DIGEST_OFFSET, 0);
     body[16] = header->kind | header->flags;
@@ -101,9 +101,9 @@ static void names_row_key(enum vxc_watch_kind kind, uint64_t namespace_id, struc
                           struct vxc_row_key *key)
 {
     vxc_row_key_begin(key);
-    vxc_row_key_u8(key, (uint8_t)kind);
-    vxc_row_key_u64(key, namespace_id);
-    vxc_row_key_user(key, name);
+    vxc_row_key_append_u8(key, (uint8_t)kind);
+    vxc_row_key_append_u64(key, namespace_id);
+    vxc_row_key_append_user_key(key, name);
 }
 
 void vxc_objects_flush(struct vxc_fsm *fsm)
@@ -131,8 +131,8 @@ static struct vxc_object **bucket_of(struct vxc_object_cache *cache, uint64_t ha
     return &cache->buckets[hash % BUCKET_COUNT];
 }
 
-static bool is_named(const struct vxc_object *object, enum vxc_watch_kind kind,
-                     uint64_t namespace_id, struct vxc_slice name)
+static bool object_matches_name(const struct vxc_object *object, enum vxc_watch_kind kind,
+                                uint64_t namespace_id, struct vxc_slice name)
 {
     return object->header.kind == kind && object->header.namespace_id == namespace_id &&
            vxc_slice_equal(object->header.name, name);
@@ -143,11 +143,11 @@ static struct vxc_object *cache_find(struct vxc_object_cache *cache, enum vxc_wa
 {
     struct vxc_object *object = cache->last;
 
-    if (object != NULL && is_named(object, kind, namespace_id, name)) {
+    if (object != NULL && object_matches_name(object, kind, namespace_id, name)) {
         return object;
     }
     object = *bucket_of(cache, hash_of(kind, namespace_id, name));
-    while (object != NULL && !is_named(object, kind, namespace_id, name)) {
+    while (object != NULL && !object_matches_name(object, kind, namespace_id, name)) {
         object = object->next_in_bucket;
     }
     if (object != NULL) {
@@ -271,7 +271,7 @@ static bool read_header(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t 
     struct vxc_slice body;
 
     vxc_row_key_begin(&key);
-    vxc_row_key_u64(&key, id);
+    vxc_row_key_append_u64(&key, id);
     if (vxc_table_get(fsm->table, db, vxc_row_key_slice(&key), &body) != 0 ||
         vxc_object_header_decode(body, header) != 0 || header->kind != kind) {
         vxc_fsm_report_corruption(fsm, db, "missing or malformed object header");
@@ -355,7 +355,7 @@ bool vxc_object_peek(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t id,
     struct vxc_slice body;
 
     vxc_row_key_begin(&key);
-    vxc_row_key_u64(&key, id);
+    vxc_row_key_append_u64(&key, id);
     if (vxc_table_get(fsm->table, vxc_object_database(kind), vxc_row_key_slice(&key), &body) != 0 ||
         vxc_object_header_decode(body, &stored) != 0) {
         return false;
@@ -380,7 +380,7 @@ struct vxc_object_header vxc_object_visible_header(struct vxc_fsm *fsm, uint64_t
                                                    const struct vxc_object_header *header)
 {
     struct vxc_object_header visible = *header;
-    const struct vxc_expired_sum expired = vxc_expired_of_map(fsm, id, header);
+    const struct vxc_expired_totals expired = vxc_expired_backlog_totals_of_map(fsm, id, header);
 
     visible.count -= expired.rows;
     visible.bytes -= expired.bytes;
@@ -412,7 +412,7 @@ struct vxc_object *vxc_object_create(struct vxc_fsm *fsm, enum vxc_watch_kind ki
     }
     object = cache_insert(fsm->objects, vxc_fsm_allocate_id(fsm), &header);
     names_row_key(kind, namespace_id, name, &key);
-    vxc_skips_on_put(fsm, &key);
+    vxc_skip_cache_on_put(fsm, &key);
     vxc_store_u64(body, object->id);
     vxc_table_put(fsm->table, VXC_DB_NAMES, vxc_row_key_slice(&key), vxc_slice(body, sizeof body),
                   vxc_slice(NULL, 0));
@@ -430,8 +430,8 @@ void vxc_quota_adjust(struct vxc_fsm *fsm, int64_t bytes)
     fsm->meta_dirty = true;
 }
 
-void vxc_object_changed(struct vxc_fsm *fsm, struct vxc_object *object, int64_t count,
-                        int64_t bytes)
+void vxc_object_adjust_totals(struct vxc_fsm *fsm, struct vxc_object *object, int64_t count,
+                              int64_t bytes)
 {
     vxc_check(count >= 0 || object->header.count >= (uint64_t)-count);
     vxc_check(bytes >= 0 || object->header.bytes >= (uint64_t)-bytes);
@@ -446,7 +446,7 @@ void vxc_object_changed(struct vxc_fsm *fsm, struct vxc_object *object, int64_t 
 static void discard_deadlines(struct vxc_fsm *fsm, const struct vxc_object *object)
 {
     if (object->header.count > 0 && vxc_object_may_have_ttls(fsm, object->id, &object->header)) {
-        vxc_expired_discard(fsm, object->id, object->header.generation);
+        vxc_expired_backlog_on_map_cleared(fsm, object->id, object->header.generation);
         vxc_deadlines_mark_obsolete(fsm, object->header.count);
     }
 }
@@ -460,7 +460,7 @@ static void clear(struct vxc_fsm *fsm, struct vxc_object *object)
         return;
     }
     discard_deadlines(fsm, object);
-    vxc_object_changed(fsm, object, -(int64_t)header->count, -(int64_t)header->bytes);
+    vxc_object_adjust_totals(fsm, object, -(int64_t)header->count, -(int64_t)header->bytes);
     header->generation++;
     header->flags &= (uint8_t)~VXC_OBJECT_HAS_TTLS;
 }
@@ -469,8 +469,8 @@ void vxc_object_drop_empty_transient(struct vxc_fsm *fsm, struct vxc_object *obj
 {
     if (object != NULL && object->header.count == 0 &&
         (object->header.flags & VXC_OBJECT_TRANSIENT) != 0) {
-        vxc_vanished_add(fsm, object->header.kind, object->header.namespace_id,
-                         object->header.name);
+        vxc_emptied_transient_record(fsm, object->header.kind, object->header.namespace_id,
+                                     object->header.name);
         vxc_object_destroy(fsm, object);
     }
 }
@@ -484,7 +484,7 @@ void vxc_object_destroy(struct vxc_fsm *fsm, struct vxc_object *object)
     names_row_key(header->kind, header->namespace_id, header->name, &key);
     vxc_table_del(fsm->table, VXC_DB_NAMES, vxc_row_key_slice(&key));
     vxc_row_key_begin(&key);
-    vxc_row_key_u64(&key, object->id);
+    vxc_row_key_append_u64(&key, object->id);
     vxc_table_del(fsm->table, vxc_object_database(header->kind), vxc_row_key_slice(&key));
     vxc_quota_adjust(fsm, -(int64_t)(header->bytes + vxc_object_cost(header->name)));
     vxc_usage_adjust(fsm, header->namespace_id,
@@ -530,7 +530,7 @@ void vxc_object_apply_create(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
     struct vxc_object *object;
 
     if (!find_or_fail(fsm, kind, command, result, &object) ||
-        (object == NULL && !vxc_object_admit(fsm, command, NULL, 0, result))) {
+        (object == NULL && !vxc_object_check_namespace_limit(fsm, command, NULL, 0, result))) {
         return;
     }
     if (object == NULL && !vxc_quota_has_space(fsm, vxc_object_cost(command->name))) {
@@ -548,7 +548,8 @@ void vxc_object_apply_create(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
 
 /* Before a clear or destroy: adds expired elements to the statistics, and returns the visible
  * count. */
-static uint64_t count_visible(struct vxc_fsm *fsm, const struct vxc_object *object)
+static uint64_t count_visible_and_record_expired(struct vxc_fsm *fsm,
+                                                 const struct vxc_object *object)
 {
     const struct vxc_object_header *header = &object->header;
     const uint64_t visible = vxc_object_visible_header(fsm, object->id, header).count;
@@ -566,7 +567,7 @@ void vxc_object_apply_clear(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
         return;
     }
     result->found = true;
-    result->number = (int64_t)count_visible(fsm, object);
+    result->number = (int64_t)count_visible_and_record_expired(fsm, object);
     clear(fsm, object);
     vxc_object_drop_empty_transient(fsm, object);
     if (result->number != 0) {
@@ -583,12 +584,13 @@ void vxc_object_apply_destroy(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
     if (!find_or_fail(fsm, kind, command, result, &object)) {
         return;
     }
-    const bool has_vanished = vxc_is_watched(fsm, kind, command->namespace_id, command->name) &&
-                              vxc_vanished_remove(fsm, kind, command->namespace_id, command->name);
+    const bool has_vanished =
+        vxc_is_watched(fsm, kind, command->namespace_id, command->name) &&
+        vxc_emptied_transient_forget(fsm, kind, command->namespace_id, command->name);
 
     if (object != NULL) {
         result->found = true;
-        result->number = (int64_t)count_visible(fsm, object);
+        result->number = (int64_t)count_visible_and_record_expired(fsm, object);
         vxc_object_destroy(fsm, object);
     }
     if (result->found || has_vanished) {

@@ -110,19 +110,20 @@ static inline int64_t vxc_object_elements_cost(const struct vxc_object_header *h
 }
 /* Checks the namespace limit for a write that adds `growth` to `object` (NULL if the write creates
  * it). If false, *result is the error. */
-static inline bool vxc_object_admit(struct vxc_fsm *fsm, const struct vxc_command *command,
-                                    const struct vxc_object *object, int64_t growth,
-                                    struct vxc_result *result)
+static inline bool vxc_object_check_namespace_limit(struct vxc_fsm *fsm,
+                                                    const struct vxc_command *command,
+                                                    const struct vxc_object *object, int64_t growth,
+                                                    struct vxc_result *result)
 {
-    return vxc_usage_admit(fsm, command->namespace_id,
-                           growth + (object == NULL ? vxc_usage_cost(command->name.size) : 0),
-                           result);
+    return vxc_usage_check_growth(
+        fsm, command->namespace_id,
+        growth + (object == NULL ? vxc_usage_cost(command->name.size) : 0), result);
 }
 
 /* Call after every element change. Adjusts count, bytes, quota and usage, and marks the header
  * dirty. */
-void vxc_object_changed(struct vxc_fsm *fsm, struct vxc_object *object, int64_t count,
-                        int64_t bytes);
+void vxc_object_adjust_totals(struct vxc_fsm *fsm, struct vxc_object *object, int64_t count,
+                              int64_t bytes);
 /* Call after removing elements. Destroys an empty transient object without an event, invalidating
  * the pointer. Accepts NULL. */
 void vxc_object_drop_empty_transient(struct vxc_fsm *fsm, struct vxc_object *object);
@@ -147,8 +148,8 @@ void vxc_quota_adjust(struct vxc_fsm *fsm, int64_t bytes);
 static inline void vxc_object_row_key(const struct vxc_object *object, struct vxc_row_key *key)
 {
     vxc_row_key_begin(key);
-    vxc_row_key_u64(key, object->id);
-    vxc_row_key_u64(key, object->header.generation);
+    vxc_row_key_append_u64(key, object->id);
+    vxc_row_key_append_u64(key, object->header.generation);
 }
 
 /* The name borrows from `body`. Returns 0 or VXC_ECORRUPT. */

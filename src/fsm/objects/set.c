@@ -16,8 +16,8 @@ static void add_member(struct vxc_fsm *fsm, const struct vxc_command *command,
     uint64_t name_cost = lookup->object == NULL ? vxc_object_cost(command->name) : 0;
     struct vxc_element element = {.version = fsm->index, .key = command->key};
 
-    if (!vxc_object_admit(fsm, command, lookup->object, vxc_usage_cost(command->key.size),
-                          result)) {
+    if (!vxc_object_check_namespace_limit(fsm, command, lookup->object,
+                                          vxc_usage_cost(command->key.size), result)) {
         return;
     }
     if (!vxc_quota_has_space(fsm, command->key.size + name_cost)) {
@@ -27,10 +27,10 @@ static void add_member(struct vxc_fsm *fsm, const struct vxc_command *command,
     if (lookup->object == NULL) {
         lookup->object = vxc_object_create(fsm, VXC_WATCH_SET, command);
         vxc_object_row_key(lookup->object, &lookup->key);
-        vxc_row_key_user(&lookup->key, command->key);
+        vxc_row_key_append_user_key(&lookup->key, command->key);
     }
     vxc_element_put(fsm, VXC_DB_SETS, &lookup->key, &element);
-    vxc_object_changed(fsm, lookup->object, 1, (int64_t)command->key.size);
+    vxc_object_adjust_totals(fsm, lookup->object, 1, (int64_t)command->key.size);
     result->found = true;
     vxc_object_notify(fsm, VXC_EVENT_PUT, VXC_WATCH_SET, command, command->key, vxc_slice(NULL, 0));
 }
@@ -49,7 +49,7 @@ static void apply_member(struct vxc_fsm *fsm, const struct vxc_command *command,
         }
     } else if (lookup.found) { /* SET_REMOVE */
         vxc_table_del(fsm->table, VXC_DB_SETS, vxc_row_key_slice(&lookup.key));
-        vxc_object_changed(fsm, lookup.object, -1, -(int64_t)command->key.size);
+        vxc_object_adjust_totals(fsm, lookup.object, -1, -(int64_t)command->key.size);
         vxc_object_drop_empty_transient(fsm, lookup.object);
         result->found = true;
         vxc_object_notify(fsm, VXC_EVENT_REMOVE, VXC_WATCH_SET, command, command->key,

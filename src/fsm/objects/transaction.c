@@ -42,32 +42,33 @@ struct long_key {
 
 /* ---- iterating over the lists, which the command codec has validated ---- */
 
-struct walk {
+struct command_iterator {
     struct vxc_slice rest;
     uint32_t left;
     uint64_t namespace_id;
 };
 
-static struct walk walk_of(const struct vxc_command *transaction, struct vxc_slice list)
+static struct command_iterator iterate_commands(const struct vxc_command *transaction,
+                                                struct vxc_slice list)
 {
-    struct walk walk = {.namespace_id = transaction->namespace_id};
+    struct command_iterator iterator = {.namespace_id = transaction->namespace_id};
 
-    if (vxc_list_read_head(list, &walk.left, &walk.rest) != 0) {
-        walk.left = 0;
+    if (vxc_list_read_head(list, &iterator.left, &iterator.rest) != 0) {
+        iterator.left = 0;
     }
-    return walk;
+    return iterator;
 }
 
-static bool walk_next(struct walk *walk, struct vxc_command *command)
+static bool next_command(struct command_iterator *iterator, struct vxc_command *command)
 {
     struct vxc_slice bytes;
 
-    if (walk->left == 0 || vxc_list_next(&walk->rest, &bytes) != 0 ||
+    if (iterator->left == 0 || vxc_list_next(&iterator->rest, &bytes) != 0 ||
         vxc_command_decode(bytes, command) != 0) {
         return false;
     }
-    walk->left--;
-    command->namespace_id = walk->namespace_id;
+    iterator->left--;
+    command->namespace_id = iterator->namespace_id;
     command->session = 0;
     command->sequence = 0;
     command->floor = 0;
@@ -105,7 +106,7 @@ static bool is_valid_comparison(const struct vxc_command *compare, unsigned form
     }
 }
 
-static bool check_count(uint64_t count, struct vxc_result *result)
+static bool check_operation_count(uint64_t count, struct vxc_result *result)
 {
     if (count > VXC_TRANSACTION_OPS_MAX) {
         vxc_result_fail(result, VXC_ELIMIT, "a transaction can have at most 1024 operations");
@@ -114,12 +115,12 @@ static bool check_count(uint64_t count, struct vxc_result *result)
     return true;
 }
 
-static bool check_operations(struct walk list, bool (*is_allowed)(uint16_t op), const char *text,
-                             struct vxc_result *result)
+static bool check_operations(struct command_iterator list, bool (*is_allowed)(uint16_t op),
+                             const char *text, struct vxc_result *result)
 {
     struct vxc_command command;
 
-    while (walk_next(&list, &command)) {
+    while (next_command(&list, &command)) {
         if (!is_allowed(command.op)) {
             vxc_result_fail(result, VXC_EINVAL, text);
             return false;
@@ -128,19 +129,19 @@ static bool check_operations(struct walk list, bool (*is_allowed)(uint16_t op), 
     return true;
 }
 
-static bool check_kinds(const struct vxc_command *transaction, unsigned format,
-                        struct vxc_result *result)
+static bool check_nested_commands(const struct vxc_command *transaction, unsigned format,
+                                  struct vxc_result *result)
 {
     static const char text[] = "a transaction can contain only map, set and counter operations";
-    struct walk compares = walk_of(transaction, transaction->key);
-    struct walk then = walk_of(transaction, transaction->value);
-    struct walk otherwise = walk_of(transaction, transaction->expect);
+    struct command_iterator compares = iterate_commands(transaction, transaction->key);
+    struct command_iterator then = iterate_commands(transaction, transaction->value);
+    struct command_iterator otherwise = iterate_commands(transaction, transaction->expect);
     struct vxc_command command;
 
-    if (!check_count((uint64_t)compares.left + then.left + otherwise.left, result)) {
+    if (!check_operation_count((uint64_t)compares.left + then.left + otherwise.left, result)) {
         return false;
     }
-    while (walk_next(&compares, &command)) {
+    while (next_command(&compares, &command)) {
         if (!is_valid_comparison(&command, format)) {
             vxc_result_fail(result, VXC_EINVAL, "the transaction contains an unknown comparison");
             return false;
@@ -152,16 +153,16 @@ static bool check_kinds(const struct vxc_command *transaction, unsigned format,
 
 /* Map entries that are due but await their expiry events must not expire between the comparisons
  * and the writes. */
-static void expire_late_entries(struct vxc_fsm *fsm, const struct vxc_command *transaction,
-                                struct vxc_slice list)
+static void expire_overdue_entries(struct vxc_fsm *fsm, const struct vxc_command *transaction,
+                                   struct vxc_slice list)
 {
-    struct walk walk = walk_of(transaction, list);
+    struct command_iterator iterator = iterate_commands(transaction, list);
     struct vxc_command command;
 
-    while (vxc_horizon_lags(fsm) && walk_next(&walk, &command)) {
+    while (vxc_expiry_horizon_lags(fsm) && next_command(&iterator, &command)) {
         if (vxc_op_info(command.op)->object == VXC_OBJECT_MAP &&
             vxc_op_has_effect(command.op, VXC_EFFECT_GET | VXC_EFFECTS_ITEM)) {
-            vxc_map_entry_expire_if_late(fsm, &command);
+            vxc_map_entry_expire_if_overdue(fsm, &command);
         }
     }
 }
@@ -200,10 +201,10 @@ static bool compare_holds(struct vxc_fsm *fsm, const struct vxc_command *compare
 
 static bool compares_hold(struct vxc_fsm *fsm, const struct vxc_command *transaction)
 {
-    struct walk walk = walk_of(transaction, transaction->key);
+    struct command_iterator iterator = iterate_commands(transaction, transaction->key);
     struct vxc_command compare;
 
-    while (walk_next(&walk, &compare)) {
+    while (next_command(&iterator, &compare)) {
         if (!compare_holds(fsm, &compare)) {
             return false;
         }
@@ -213,8 +214,8 @@ static bool compares_hold(struct vxc_fsm *fsm, const struct vxc_command *transac
 
 /* ---- preflight checks before the first write ---- */
 
-void vxc_operation_probe(struct vxc_fsm *fsm, const struct vxc_command *command,
-                         struct vxc_result *before)
+void vxc_operation_look_up_target(struct vxc_fsm *fsm, const struct vxc_command *command,
+                                  struct vxc_result *before)
 {
     const bool is_whole = vxc_op_has_effect(command->op, VXC_EFFECTS_OBJECT | VXC_EFFECT_SIZE);
     struct vxc_command query = *command;
@@ -228,7 +229,7 @@ void vxc_operation_probe(struct vxc_fsm *fsm, const struct vxc_command *command,
         break;
     case VXC_OBJECT_MULTIMAP:
         if (!is_whole) {
-            vxc_multimap_probe(fsm, command, before);
+            vxc_multimap_look_up_target(fsm, command, before);
             return;
         }
         query.op = VXC_OP_MULTIMAP_SIZE;
@@ -237,7 +238,7 @@ void vxc_operation_probe(struct vxc_fsm *fsm, const struct vxc_command *command,
         query.op = VXC_OP_COUNTER_GET;
         break;
     case VXC_OBJECT_LOCK:
-        vxc_lock_probe(fsm, command, before);
+        vxc_lock_look_up_target(fsm, command, before);
         return;
     default:
         vxc_result_unimplemented(before);
@@ -246,8 +247,8 @@ void vxc_operation_probe(struct vxc_fsm *fsm, const struct vxc_command *command,
     vxc_fsm_execute(fsm, &query, before);
 }
 
-static uint64_t cost_of_name(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
-                             const struct vxc_command *command)
+static uint64_t quota_cost_if_object_is_new(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
+                                            const struct vxc_command *command)
 {
     struct vxc_object *object;
 
@@ -260,19 +261,19 @@ static uint64_t cost_of_name(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
 
 /* Upper bound on the quota bytes that an operation adds. Removals are not subtracted, so the sum
  * also bounds every intermediate state. */
-static uint64_t growth_of(struct vxc_fsm *fsm, const struct vxc_command *command,
-                          const struct vxc_result *before)
+static uint64_t quota_growth_of_operation(struct vxc_fsm *fsm, const struct vxc_command *command,
+                                          const struct vxc_result *before)
 {
     const uint8_t object = vxc_op_info(command->op)->object;
 
     if (!vxc_op_has_effect(command->op, VXC_EFFECTS_STORE | VXC_EFFECT_CREATE)) {
         return 0;
     }
-    if (vxc_op_stores_entry(command->op)) {
+    if (vxc_op_stores_map_entry(command->op)) {
         uint64_t old_size = before->found ? before->value.size : 0;
         uint64_t growth = command->value.size > old_size ? command->value.size - old_size : 0;
         return growth + (before->found ? 0 : command->key.size) +
-               cost_of_name(fsm, VXC_WATCH_MAP, command);
+               quota_cost_if_object_is_new(fsm, VXC_WATCH_MAP, command);
     }
     if (object == VXC_OBJECT_LOCK) {
         return (uint64_t)before->number;
@@ -287,37 +288,37 @@ static uint64_t growth_of(struct vxc_fsm *fsm, const struct vxc_command *command
         return vxc_object_cost(command->name);
     }
     return command->key.size + (object == VXC_OBJECT_MULTIMAP ? command->value.size : 0) +
-           cost_of_name(fsm, object, command);
+           quota_cost_if_object_is_new(fsm, object, command);
 }
 
 /* Only data and explicitly created locks count toward the quota here. */
-static uint64_t growth_of_command(struct vxc_fsm *fsm, const struct vxc_command *command)
+static uint64_t quota_growth_of_command(struct vxc_fsm *fsm, const struct vxc_command *command)
 {
     struct vxc_result before = {0};
 
-    if (!vxc_op_is_on_data(command->op) && !is_allowed_in_sync(command->op)) {
+    if (!vxc_op_is_on_collection_or_counter(command->op) && !is_allowed_in_sync(command->op)) {
         return 0;
     }
     vxc_buffer_clear(&fsm->scratch);
-    vxc_operation_probe(fsm, command, &before);
+    vxc_operation_look_up_target(fsm, command, &before);
     if (before.code != 0 || vxc_op_has_effect(command->op, before.found ? VXC_EFFECT_PUT_IF_ABSENT
                                                                         : VXC_EFFECTS_REPLACE)) {
         return 0;
     }
-    return growth_of(fsm, command, &before);
+    return quota_growth_of_operation(fsm, command, &before);
 }
 
-static uint64_t growth_of_list(struct vxc_fsm *fsm, const struct vxc_command *command,
-                               struct vxc_slice list)
+static uint64_t quota_growth_of_list(struct vxc_fsm *fsm, const struct vxc_command *command,
+                                     struct vxc_slice list)
 {
-    struct walk walk = walk_of(command, list);
+    struct command_iterator iterator = iterate_commands(command, list);
     struct vxc_command nested;
     uint64_t growth = 0;
 
-    while (walk_next(&walk, &nested)) {
+    while (next_command(&iterator, &nested)) {
         /* An earlier operation of the list may have created or removed the entry. */
-        nested.op = vxc_op_stores_entry(nested.op) ? VXC_OP_MAP_PUT : nested.op;
-        growth += growth_of_command(fsm, &nested);
+        nested.op = vxc_op_stores_map_entry(nested.op) ? VXC_OP_MAP_PUT : nested.op;
+        growth += quota_growth_of_command(fsm, &nested);
     }
     return growth;
 }
@@ -326,14 +327,14 @@ uint64_t vxc_fsm_quota_growth(struct vxc_fsm *fsm, const struct vxc_command *com
 {
     switch (command->op) {
     case VXC_OP_TRANSACTION:
-        return vxc_max_u64(growth_of_list(fsm, command, command->value),
-                           growth_of_list(fsm, command, command->expect));
+        return vxc_max_u64(quota_growth_of_list(fsm, command, command->value),
+                           quota_growth_of_list(fsm, command, command->expect));
     case VXC_OP_STATE_SYNC:
-        return growth_of_list(fsm, command, command->value);
+        return quota_growth_of_list(fsm, command, command->value);
     case VXC_OP_NAMESPACE_ENSURE:
         return command->name.size + sizeof(uint64_t);
     default:
-        return growth_of_command(fsm, command);
+        return quota_growth_of_command(fsm, command);
     }
 }
 
@@ -345,15 +346,15 @@ static bool preflight_operation(struct vxc_fsm *fsm, const struct vxc_command *c
         command->op == VXC_OP_MAP_GET ||
         (!vxc_op_is_query(command->op) && (command->flags & VXC_COMMAND_WANT_OLD) != 0);
 
-    vxc_operation_probe(fsm, command, &before);
+    vxc_operation_look_up_target(fsm, command, &before);
     if (before.code != 0) {
         *result = before; /* a hash collision, or LOCK_DESTROY of a lock in use */
         return false;
     }
-    if (vxc_op_stores_entry(command->op) && !vxc_map_check_ttl(fsm, command->a, result)) {
+    if (vxc_op_stores_map_entry(command->op) && !vxc_map_check_ttl(fsm, command->a, result)) {
         return false;
     }
-    preflight->growth += growth_of(fsm, command, &before);
+    preflight->growth += quota_growth_of_operation(fsm, command, &before);
     if (preflight->limited) {
         vxc_net_growth_add(&preflight->writes, command, &before);
     }
@@ -363,7 +364,7 @@ static bool preflight_operation(struct vxc_fsm *fsm, const struct vxc_command *c
                                       ? before.value.size
                                       : preflight->value_size_max;
     }
-    if (vxc_op_stores_entry(command->op) && command->value.size > preflight->value_size_max) {
+    if (vxc_op_stores_map_entry(command->op) && command->value.size > preflight->value_size_max) {
         preflight->value_size_max = command->value.size;
     }
     return true;
@@ -402,13 +403,13 @@ static bool long_keys_collide(const struct vxc_fsm *fsm)
     return false;
 }
 
-static bool preflight_operations(struct vxc_fsm *fsm, struct walk walk, struct preflight *preflight,
-                                 struct vxc_result *result)
+static bool preflight_operations(struct vxc_fsm *fsm, struct command_iterator iterator,
+                                 struct preflight *preflight, struct vxc_result *result)
 {
     struct vxc_command command;
 
     vxc_buffer_clear(&fsm->work);
-    while (walk_next(&walk, &command)) {
+    while (next_command(&iterator, &command)) {
         if (!preflight_operation(fsm, &command, preflight, result)) {
             return false;
         }
@@ -420,8 +421,9 @@ static bool preflight_operations(struct vxc_fsm *fsm, struct walk walk, struct p
         }
     }
     return !preflight->limited ||
-           vxc_usage_admit(fsm, walk.namespace_id,
-                           vxc_net_growth(fsm, walk.namespace_id, &preflight->writes), result);
+           vxc_usage_check_growth(fsm, iterator.namespace_id,
+                                  vxc_net_growth(fsm, iterator.namespace_id, &preflight->writes),
+                                  result);
 }
 
 static bool preflight_list(struct vxc_fsm *fsm, const struct vxc_command *transaction,
@@ -430,7 +432,8 @@ static bool preflight_list(struct vxc_fsm *fsm, const struct vxc_command *transa
     struct vxc_limit_view limit;
     struct preflight preflight = {
         .limited = vxc_fsm_namespace_limit(fsm, transaction->namespace_id, &limit)};
-    const bool passed = preflight_operations(fsm, walk_of(transaction, list), &preflight, result);
+    const bool passed =
+        preflight_operations(fsm, iterate_commands(transaction, list), &preflight, result);
 
     vxc_buffer_free(&preflight.writes);
     if (!passed) {
@@ -456,19 +459,19 @@ static bool preflight_list(struct vxc_fsm *fsm, const struct vxc_command *transa
 /* ---- writes ---- */
 
 /* Runs the list; its results, encoded, go into fsm->work. */
-static void run_list(struct vxc_fsm *fsm, const struct vxc_command *transaction,
-                     struct vxc_slice list, struct vxc_result *result)
+static void run_operations(struct vxc_fsm *fsm, const struct vxc_command *transaction,
+                           struct vxc_slice list, struct vxc_result *result)
 {
-    struct walk walk = walk_of(transaction, list);
+    struct command_iterator iterator = iterate_commands(transaction, list);
     struct vxc_buffer *out = &fsm->work;
     struct vxc_command command;
 
     vxc_buffer_clear(out);
-    if (vxc_buffer_put_u32(out, walk.left) != 0) {
+    if (vxc_buffer_put_u32(out, iterator.left) != 0) {
         vxc_fatal("out of memory for the results of a transaction");
     }
     fsm->usage_admitted = true;
-    while (walk_next(&walk, &command)) {
+    while (next_command(&iterator, &command)) {
         struct vxc_result outcome = {0};
         size_t start = out->size;
 
@@ -491,16 +494,16 @@ void vxc_transaction_apply(struct vxc_fsm *fsm, const struct vxc_command *comman
     struct vxc_slice list;
     bool holds;
 
-    if (!check_kinds(command, fsm->format, result)) {
+    if (!check_nested_commands(command, fsm->format, result)) {
         return;
     }
-    expire_late_entries(fsm, command, command->key);
-    expire_late_entries(fsm, command, command->value);
-    expire_late_entries(fsm, command, command->expect);
+    expire_overdue_entries(fsm, command, command->key);
+    expire_overdue_entries(fsm, command, command->value);
+    expire_overdue_entries(fsm, command, command->expect);
     holds = compares_hold(fsm, command);
     list = holds ? command->value : command->expect;
     if (preflight_list(fsm, command, list, result)) {
-        run_list(fsm, command, list, result);
+        run_operations(fsm, command, list, result);
         result->found = holds;
     }
 }
@@ -508,19 +511,19 @@ void vxc_transaction_apply(struct vxc_fsm *fsm, const struct vxc_command *comman
 bool vxc_transaction_run_state_sync(struct vxc_fsm *fsm, const struct vxc_command *sync,
                                     struct vxc_result *result)
 {
-    struct walk walk = walk_of(sync, sync->value);
+    struct command_iterator iterator = iterate_commands(sync, sync->value);
 
-    if (!check_count(walk.left, result) ||
-        !check_operations(walk, is_allowed_in_sync,
+    if (!check_operation_count(iterator.left, result) ||
+        !check_operations(iterator, is_allowed_in_sync,
                           "a state sync can only write to maps, sets, multimaps and counters, and "
                           "create or destroy locks",
                           result)) {
         return false;
     }
-    expire_late_entries(fsm, sync, sync->value);
+    expire_overdue_entries(fsm, sync, sync->value);
     if (!preflight_list(fsm, sync, sync->value, result)) {
         return false;
     }
-    run_list(fsm, sync, sync->value, result);
+    run_operations(fsm, sync, sync->value, result);
     return true;
 }

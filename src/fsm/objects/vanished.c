@@ -9,15 +9,15 @@ static bool find(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t namespa
     struct vxc_slice body;
 
     vxc_row_key_begin(key);
-    vxc_row_key_u8(key, 'v');
-    vxc_row_key_u8(key, (uint8_t)kind);
-    vxc_row_key_u64(key, namespace_id);
-    vxc_row_key_user(key, name);
+    vxc_row_key_append_u8(key, 'v');
+    vxc_row_key_append_u8(key, (uint8_t)kind);
+    vxc_row_key_append_u64(key, namespace_id);
+    vxc_row_key_append_user_key(key, name);
     return vxc_table_get(fsm->table, VXC_DB_CLUSTER, vxc_row_key_slice(key), &body) == 0;
 }
 
-void vxc_vanished_add(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t namespace_id,
-                      struct vxc_slice name)
+void vxc_emptied_transient_record(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
+                                  uint64_t namespace_id, struct vxc_slice name)
 {
     VXC_UNINITIALIZED struct vxc_row_key key;
 
@@ -28,8 +28,8 @@ void vxc_vanished_add(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t na
     }
 }
 
-bool vxc_vanished_remove(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t namespace_id,
-                         struct vxc_slice name)
+bool vxc_emptied_transient_forget(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
+                                  uint64_t namespace_id, struct vxc_slice name)
 {
     VXC_UNINITIALIZED struct vxc_row_key key;
 

@@ -10,10 +10,10 @@
 #include "fsm/state.h"
 
 /* Does nothing unless the object is watched. */
-void vxc_vanished_add(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t namespace_id,
-                      struct vxc_slice name);
+void vxc_emptied_transient_record(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
+                                  uint64_t namespace_id, struct vxc_slice name);
 /* False if there was no such row. */
-bool vxc_vanished_remove(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t namespace_id,
-                         struct vxc_slice name);
+bool vxc_emptied_transient_forget(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
+                                  uint64_t namespace_id, struct vxc_slice name);
 
 #endif

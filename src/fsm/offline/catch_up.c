@@ -7,7 +7,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-struct catch_up {
+struct log_catch_up {
     struct vxc_store *store; /* borrowed, as are the next three */
     struct vxc_log *log;
     const struct vxc_fsm_catch_up_options *options;
@@ -19,13 +19,13 @@ struct catch_up {
     struct vxc_buffer configuration; /* the last Raft configuration seen */
 };
 
-static int commit(struct catch_up *w, struct vxc_error *err)
+static int commit(struct log_catch_up *w, struct vxc_error *err)
 {
     vxc_fsm_flush(w->fsm, &w->meta);
     return vxc_fsm_sync_commit(w->store, w->table, &w->meta, err);
 }
 
-static int save_configuration(struct catch_up *w, const struct vxc_log_entry *entry,
+static int save_configuration(struct log_catch_up *w, const struct vxc_log_entry *entry,
                               struct vxc_error *err)
 {
     vxc_buffer_clear(&w->configuration);
@@ -40,7 +40,7 @@ static int save_configuration(struct catch_up *w, const struct vxc_log_entry *en
 /* Commits at the requested position. The rest of the entry is applied only in memory. */
 static void commit_at_position(void *data, uint32_t done)
 {
-    struct catch_up *w = data;
+    struct log_catch_up *w = data;
 
     if (done == w->options->position) {
         w->partial_rv = commit(w, w->err);
@@ -48,7 +48,7 @@ static void commit_at_position(void *data, uint32_t done)
 }
 
 /* `skip` commands of the entry are already in the state (`--apply each`). */
-static int apply(struct catch_up *w, const struct vxc_log_entry *entry, uint32_t skip,
+static int apply(struct log_catch_up *w, const struct vxc_log_entry *entry, uint32_t skip,
                  struct vxc_error *err)
 {
     int rv = 0;
@@ -66,7 +66,7 @@ static int apply(struct catch_up *w, const struct vxc_log_entry *entry, uint32_t
     return rv;
 }
 
-static bool is_past_time_limit(const struct catch_up *w, const struct vxc_log_entry *entry)
+static bool is_past_time_limit(const struct log_catch_up *w, const struct vxc_log_entry *entry)
 {
     struct vxc_entry_head head;
     struct vxc_slice rest;
@@ -76,7 +76,7 @@ static bool is_past_time_limit(const struct catch_up *w, const struct vxc_log_en
            head.stamp_ms > w->options->time_ms;
 }
 
-static int replay(struct catch_up *w, struct vxc_error *err)
+static int replay(struct log_catch_up *w, struct vxc_error *err)
 {
     const struct vxc_fsm_catch_up_options *o = w->options;
     const uint64_t last = vxc_min_u64(vxc_log_last_index(w->log), o->index + (o->position != 0));
@@ -119,11 +119,11 @@ int vxc_fsm_catch_up(struct vxc_store *store, struct vxc_log *log,
                      struct vxc_fsm_catch_up_report *report, struct vxc_error *err)
 {
     static const struct vxc_fsm_catch_up_options all = {.index = UINT64_MAX, .time_ms = UINT64_MAX};
-    struct catch_up w = {.store = store,
-                         .log = log,
-                         .options = options != NULL ? options : &all,
-                         .err = err,
-                         .meta = *vxc_store_meta(store)};
+    struct log_catch_up w = {.store = store,
+                             .log = log,
+                             .options = options != NULL ? options : &all,
+                             .err = err,
+                             .meta = *vxc_store_meta(store)};
     int rv = vxc_table_create(store, VXC_CLEAN_BYTES_DEFAULT, &w.table);
 
     *report = (struct vxc_fsm_catch_up_report){.state_index = w.meta.applied_index};

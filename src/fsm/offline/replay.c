@@ -36,7 +36,7 @@ static int fail_diverged(uint64_t index, struct vxc_error *err)
 
 /* Two restores of one snapshot can have the same cluster id and terms, so the stamp is compared
  * too. A backup does not record the term of a partly applied entry. */
-static int check_history(const struct vxc_replay *r, struct vxc_error *err)
+static int check_log_continues_backup(const struct vxc_replay *r, struct vxc_error *err)
 {
     const struct vxc_fsm_catch_up_report *backup = &r->backup;
     const uint64_t last = backup->index + (backup->position != 0);
@@ -52,7 +52,8 @@ static int check_history(const struct vxc_replay *r, struct vxc_error *err)
     return rv;
 }
 
-static int check_range(const struct vxc_replay *r, uint64_t committed, struct vxc_error *err)
+static int check_log_covers_backup(const struct vxc_replay *r, uint64_t committed,
+                                   struct vxc_error *err)
 {
     const uint64_t first = vxc_log_first_index(r->log);
 
@@ -78,7 +79,8 @@ static int check_range(const struct vxc_replay *r, uint64_t committed, struct vx
     return 0;
 }
 
-static int find_times(struct vxc_replay *r, uint64_t committed, struct vxc_error *err)
+static int find_replayable_time_range(struct vxc_replay *r, uint64_t committed,
+                                      struct vxc_error *err)
 {
     struct vxc_entry_head head = {.stamp_ms = r->backup.time_ms};
     uint64_t first = r->backup.index + 1;
@@ -107,15 +109,16 @@ int vxc_replay_prepare(struct vxc_replay *r, struct vxc_error *err)
             : vxc_max_u64(vxc_log_base(r->log)->index, has_applied ? r->member.index : 0);
     int rv = vxc_fsm_catch_up(r->store, NULL, NULL, &r->backup, err);
 
-    rv = rv != 0 ? rv : check_range(r, committed, err);
-    rv = rv != 0 ? rv : check_history(r, err);
-    rv = rv != 0 ? rv : find_times(r, committed, err);
+    rv = rv != 0 ? rv : check_log_covers_backup(r, committed, err);
+    rv = rv != 0 ? rv : check_log_continues_backup(r, err);
+    rv = rv != 0 ? rv : find_replayable_time_range(r, committed, err);
     r->committed_index = rv == 0 ? committed : 0;
     return rv;
 }
 
-static int check_limit(const struct vxc_replay *r, const struct vxc_fsm_catch_up_options *until,
-                       struct vxc_error *err)
+static int check_recovery_target(const struct vxc_replay *r,
+                                 const struct vxc_fsm_catch_up_options *until,
+                                 struct vxc_error *err)
 {
     struct vxc_entry_head head = {0};
     int rv;
@@ -151,7 +154,7 @@ int vxc_replay_run(const struct vxc_replay *r, struct vxc_fsm_catch_up_options u
     int rv;
 
     until.index = until.index == UINT64_MAX ? r->committed_index : until.index;
-    rv = check_limit(r, &until, err);
+    rv = check_recovery_target(r, &until, err);
     rv = rv != 0 ? rv : vxc_fsm_catch_up(r->store, r->log, &until, report, err);
     if (rv == 0 && report->index == r->member.index && report->term == r->member.term &&
         report->position == r->member.position && report->digest != r->member.digest) {

@@ -68,12 +68,13 @@ static int check_corruption(struct restore *r, struct vxc_error *err)
 }
 
 /* Releases `kind` in all sessions, so that later removals grant no locks and notify no watches. */
-static int release_all(struct restore *r, enum vxc_owned_kind kind, struct vxc_error *err)
+static int release_items_of_all_sessions(struct restore *r, enum vxc_owned_item_kind kind,
+                                         struct vxc_error *err)
 {
     int rv = 0;
 
     for (size_t i = 0; rv == 0 && i < r->session_count; i++) {
-        vxc_session_release(r->fsm, r->sessions[i], 1u << kind, 0, NULL, NULL);
+        vxc_session_release_items(r->fsm, r->sessions[i], 1u << kind, 0, NULL, NULL);
         rv = check_corruption(r, err);
         rv = rv != 0 ? rv : commit_if_needed(r, err);
     }
@@ -97,7 +98,7 @@ static int reclaim_sessions(struct restore *r, struct vxc_error *err)
 
     while (rv == 0 && mark != NULL) {
         if (is_session_mark(mark)) {
-            (void)vxc_mark_step(r->fsm, mark, &items);
+            (void)vxc_mark_reclaim_step(r->fsm, mark, &items);
         } else {
             kept = mark;
         }
@@ -114,8 +115,8 @@ static int end_sessions(struct restore *r, struct vxc_error *err)
 
     vxc_fsm_each_session(r->fsm, collect_session, r);
     r->report->sessions = r->session_count;
-    rv = release_all(r, VXC_OWNED_WATCH, err);
-    rv = rv != 0 ? rv : release_all(r, VXC_OWNED_WAIT, err);
+    rv = release_items_of_all_sessions(r, VXC_OWNED_WATCH, err);
+    rv = rv != 0 ? rv : release_items_of_all_sessions(r, VXC_OWNED_WAIT, err);
     for (size_t i = 0; rv == 0 && i < r->session_count; i++) {
         const struct vxc_command expire = {.op = VXC_OP_SESSION_EXPIRE,
                                            .a = (int64_t)r->sessions[i]};
@@ -163,7 +164,8 @@ static void write_restored_row(struct restore *r)
 
 static void set_members(struct restore *r)
 {
-    vxc_intended_restore(r->fsm, r->options->former_voters, r->options->former_voter_count);
+    vxc_intended_topology_on_restore(r->fsm, r->options->former_voters,
+                                     r->options->former_voter_count);
     vxc_cluster_members_drop(r->fsm);
     for (size_t i = 0; i < r->options->member_count; i++) {
         const struct vxc_member_view *member = &r->options->members[i];

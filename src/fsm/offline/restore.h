@@ -25,7 +25,7 @@ struct vxc_fsm_restore_options {
     /* ids and addresses of the new members; may be NULL */
     const struct vxc_member_view *members;
     size_t member_count;
-    const uint64_t *former_voters; /* old voter ids; at most VXC_INTENDED_MEMBERS_MAX */
+    const uint64_t *former_voters; /* old voter ids; at most VXC_INTENDED_TOPOLOGY_MEMBERS_MAX */
     size_t former_voter_count;
     struct vxc_slice configuration; /* the new cluster's encoded Raft configuration */
     struct vxc_slice reason;        /* human-readable, e.g. "restored from a snapshot" */

@@ -16,10 +16,10 @@ int vxc_fsm_sync_commit(struct vxc_store *store, struct vxc_table *table,
     if (!vxc_store_busy(store)) {
         return 0; /* nothing was left to write */
     }
-    if (!vxc_store_collect(store)) {
+    if (!vxc_store_collect_finished_commit(store)) {
         vxc_store_stats(store, &stats);
         vxc_check(stats.no_space); /* a synchronous commit stays incomplete only on a full disk */
-        vxc_store_abandon(store);
+        vxc_store_abandon_commit(store);
         return vxc_error_set(err, VXC_ENOSPC, "not enough disk space to write the state");
     }
     vxc_table_finish_commit(table);

@@ -48,8 +48,8 @@ void vxc_address_key_prefix(struct vxc_row_key *key, uint64_t namespace_id, stru
         plain++;
     }
     vxc_row_key_begin(key);
-    vxc_row_key_u8(key, VXC_ADDRESS_TAG);
-    vxc_row_key_u64(key, namespace_id);
+    vxc_row_key_append_u8(key, VXC_ADDRESS_TAG);
+    vxc_row_key_append_u64(key, namespace_id);
     key_append(key, name.data, plain);
 }
 
@@ -58,14 +58,14 @@ void vxc_address_key(struct vxc_row_key *key, uint64_t namespace_id, struct vxc_
     vxc_address_key_prefix(key, namespace_id, name);
     const size_t plain = key->size - (size_t)VXC_ADDRESS_PREFIX_SIZE;
 
-    vxc_row_key_u8(key, 0);
-    vxc_row_key_u8(key, plain < name.size);
+    vxc_row_key_append_u8(key, 0);
+    vxc_row_key_append_u8(key, plain < name.size);
     if (plain < name.size) {
         key_append_hash(key, name);
     }
 }
 
-struct vxc_slice vxc_address_key_of(struct vxc_slice row_key)
+struct vxc_slice vxc_address_header_key_of_row(struct vxc_slice row_key)
 {
     size_t size = VXC_ADDRESS_PREFIX_SIZE;
 
@@ -79,18 +79,18 @@ struct vxc_slice vxc_address_key_of(struct vxc_slice row_key)
     return vxc_slice(row_key.data, size <= row_key.size ? size : 0);
 }
 
-void vxc_address_key_skip(struct vxc_row_key *key)
+void vxc_address_key_advance_past_rows(struct vxc_row_key *key)
 {
-    vxc_row_key_u8(key, ITEM_TAG + 1);
+    vxc_row_key_append_u8(key, ITEM_TAG + 1);
 }
 
-void vxc_address_item_key(const struct vxc_fsm *fsm, struct vxc_row_key *key,
-                          struct vxc_slice node_id, uint64_t seq)
+void vxc_address_registration_key(const struct vxc_fsm *fsm, struct vxc_row_key *key,
+                                  struct vxc_slice node_id, uint64_t seq)
 {
     vxc_row_key_begin(key);
     key_append(key, fsm->address->key.data, fsm->address->key.size);
-    vxc_row_key_u8(key, ITEM_TAG);
-    vxc_row_key_u64(key, seq);
+    vxc_row_key_append_u8(key, ITEM_TAG);
+    vxc_row_key_append_u64(key, seq);
     if (node_id.size <= NODE_ID_PLAIN_MAX) {
         key_append(key, node_id.data, node_id.size);
     } else {
@@ -101,11 +101,11 @@ void vxc_address_item_key(const struct vxc_fsm *fsm, struct vxc_row_key *key,
 
 /* ---- row bodies ---- */
 
-static bool item_decode(struct vxc_slice body, struct vxc_address_item *item)
+static bool item_decode(struct vxc_slice body, struct vxc_address_registration *item)
 {
     struct vxc_reader reader = vxc_reader(body);
 
-    *item = (struct vxc_address_item){.order = vxc_reader_u64(&reader)};
+    *item = (struct vxc_address_registration){.order = vxc_reader_u64(&reader)};
     item->session = vxc_reader_u64(&reader);
     item->seq = vxc_reader_u64(&reader);
     item->node_id = vxc_reader_bytes(&reader);
@@ -114,7 +114,7 @@ static bool item_decode(struct vxc_slice body, struct vxc_address_item *item)
 }
 
 /* Appends a pair (node id, seq + data) to an encoded list. */
-static void list_add(struct vxc_buffer *list, const struct vxc_address_item *item,
+static void list_add(struct vxc_buffer *list, const struct vxc_address_registration *item,
                      struct vxc_slice data)
 {
     vxc_must(vxc_buffer_put_bytes(list, item->node_id));
@@ -132,7 +132,8 @@ static void list_begin(struct vxc_buffer *list)
 
 /* ---- a whole list ---- */
 
-struct vxc_address_item *vxc_address_push(struct vxc_address *address, struct vxc_address_item item)
+struct vxc_address_registration *
+vxc_address_append_registration(struct vxc_address *address, struct vxc_address_registration item)
 {
     if (address->count == address->capacity) {
         address->capacity = address->capacity == 0 ? ITEMS_INITIAL : address->capacity * 2;
@@ -160,9 +161,9 @@ struct vxc_slice vxc_address_encode(const struct vxc_address *address, struct vx
 
 /* Collected rows: the number of registrations still missing u32, then the bodies of the header and
  * of the registrations, u32 length + bytes each. */
-int vxc_address_collect(struct vxc_buffer *rows, struct vxc_slice key, struct vxc_slice body)
+int vxc_address_collect_row(struct vxc_buffer *rows, struct vxc_slice key, struct vxc_slice body)
 {
-    const bool is_header = vxc_address_key_of(key).size == key.size;
+    const bool is_header = vxc_address_header_key_of_row(key).size == key.size;
     int rv = 0;
 
     if (is_header != (rows->size == 0) ||
@@ -196,14 +197,14 @@ int vxc_address_decode(struct vxc_slice rows, struct vxc_address *address)
     address->name = vxc_slice(header.data + HEADER_HEAD_SIZE, header.size - HEADER_HEAD_SIZE);
     address->count = 0;
     while (vxc_reader_left(&reader) > 0) {
-        struct vxc_address_item item;
+        struct vxc_address_registration item;
 
         if (!item_decode(vxc_reader_bytes(&reader), &item)) {
             return VXC_ECORRUPT;
         }
         sorted = sorted &&
                  (address->count == 0 || address->items[address->count - 1].order < item.order);
-        (void)vxc_address_push(address, item);
+        (void)vxc_address_append_registration(address, item);
     }
     if (!sorted) {
         qsort(address->items, address->count, sizeof *address->items, compare_orders);
@@ -239,22 +240,22 @@ static bool read_items(struct vxc_fsm *fsm, struct vxc_table_scan *scan, uint32_
                        struct vxc_buffer *list)
 {
     struct list_span *spans = vxc_must_realloc(NULL, count, sizeof *spans);
-    struct vxc_address_item item;
+    struct vxc_address_registration item;
     struct vxc_slice key;
     struct vxc_slice body;
     bool sorted = true;
     uint32_t i = 0, visible = 0;
 
     for (; i < count && vxc_table_scan_next(scan, &key, &body) &&
-           vxc_address_key_of(key).size != key.size && item_decode(body, &item);
+           vxc_address_header_key_of_row(key).size != key.size && item_decode(body, &item);
          i++) {
         if (vxc_registration_is_marked(fsm, item.session, key)) {
             continue;
         }
-        spans[visible] =
-            (struct list_span){.order = item.order,
-                               .offset = (uint32_t)list->size,
-                               .size = (uint32_t)vxc_address_item_size(item.node_id, item.data)};
+        spans[visible] = (struct list_span){
+            .order = item.order,
+            .offset = (uint32_t)list->size,
+            .size = (uint32_t)vxc_registration_encoded_size(item.node_id, item.data)};
         list_add(list, &item, item.data);
         sorted = sorted && (visible == 0 || spans[visible - 1].order < item.order);
         visible++;
@@ -277,10 +278,10 @@ bool vxc_address_read(struct vxc_fsm *fsm, struct vxc_table_scan *scan, struct v
     if (!vxc_table_scan_next(scan, &key, &body)) {
         return false;
     }
-    count = vxc_address_key_of(key).size == key.size && body.size > HEADER_HEAD_SIZE
+    count = vxc_address_header_key_of_row(key).size == key.size && body.size > HEADER_HEAD_SIZE
                 ? vxc_load_u32(body.data + 8)
                 : 0;
-    if (count > 0 && count <= VXC_ADDRESS_VIEW_SIZE_MAX) {
+    if (count > 0 && count <= VXC_ADDRESS_LIST_SIZE_MAX) {
         vxc_row_key_begin(&address->key);
         key_append(&address->key, key.data, key.size);
         vxc_buffer_clear(&address->row);
@@ -298,7 +299,7 @@ bool vxc_address_read(struct vxc_fsm *fsm, struct vxc_table_scan *scan, struct v
 
 static bool item_is_marked(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice body)
 {
-    struct vxc_address_item item;
+    struct vxc_address_registration item;
 
     return item_decode(body, &item) && vxc_registration_is_marked(fsm, item.session, key);
 }
@@ -313,7 +314,7 @@ bool vxc_address_row_is_marked(struct vxc_fsm *fsm, struct vxc_slice key, struct
     if (!vxc_sessions_have_marks(fsm)) {
         return false;
     }
-    if (vxc_address_key_of(key).size != key.size) {
+    if (vxc_address_header_key_of_row(key).size != key.size) {
         return item_is_marked(fsm, key, body);
     }
     vxc_row_key_set(&header, key);
@@ -380,8 +381,8 @@ static bool begin_edit(struct vxc_fsm *fsm, struct vxc_address_edit *edit)
     return true;
 }
 
-struct vxc_address_edit *vxc_address_open(struct vxc_fsm *fsm, uint64_t namespace_id,
-                                          struct vxc_slice name)
+struct vxc_address_edit *vxc_address_edit_begin(struct vxc_fsm *fsm, uint64_t namespace_id,
+                                                struct vxc_slice name)
 {
     struct vxc_address_edit *edit = fsm->address;
 
@@ -395,13 +396,14 @@ struct vxc_address_edit *vxc_address_open(struct vxc_fsm *fsm, uint64_t namespac
     return edit;
 }
 
-struct vxc_address_edit *vxc_address_open_row(struct vxc_fsm *fsm, struct vxc_slice row_key)
+struct vxc_address_edit *vxc_address_edit_begin_at_row(struct vxc_fsm *fsm,
+                                                       struct vxc_slice row_key)
 {
     struct vxc_address_edit *edit = fsm->address;
-    const struct vxc_slice key = vxc_address_key_of(row_key);
+    const struct vxc_slice key = vxc_address_header_key_of_row(row_key);
 
     if (key.size == 0 || !vxc_slice_equal(key, vxc_row_key_slice(&edit->key))) {
-        vxc_address_close(fsm);
+        vxc_address_edit_finish(fsm);
         key_append(&edit->key, key.data, key.size);
         if (key.size == 0 || !begin_edit(fsm, edit)) {
             vxc_fsm_report_corruption(fsm, VXC_DB_REGISTRATIONS, "registration without an address");
@@ -410,7 +412,8 @@ struct vxc_address_edit *vxc_address_open_row(struct vxc_fsm *fsm, struct vxc_sl
     return edit;
 }
 
-bool vxc_address_is_open(const struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice name)
+bool vxc_address_is_being_edited(const struct vxc_fsm *fsm, uint64_t namespace_id,
+                                 struct vxc_slice name)
 {
     const struct vxc_address_edit *edit = fsm->address;
 
@@ -440,7 +443,7 @@ static void free_if_large(struct vxc_buffer *buffer)
     }
 }
 
-void vxc_address_close(struct vxc_fsm *fsm)
+void vxc_address_edit_finish(struct vxc_fsm *fsm)
 {
     struct vxc_address_edit *edit = fsm->address;
     const bool changed = edit->key.size != 0 && edit->changed;
@@ -465,7 +468,8 @@ void vxc_address_close(struct vxc_fsm *fsm)
     free_if_large(&edit->added);
 }
 
-bool vxc_address_get(struct vxc_fsm *fsm, struct vxc_slice row_key, struct vxc_address_item *item)
+bool vxc_address_get_registration(struct vxc_fsm *fsm, struct vxc_slice row_key,
+                                  struct vxc_address_registration *item)
 {
     struct vxc_slice body;
 
@@ -480,7 +484,8 @@ bool vxc_address_get(struct vxc_fsm *fsm, struct vxc_slice row_key, struct vxc_a
     return true;
 }
 
-int64_t vxc_address_item_cost(const struct vxc_fsm *fsm, const struct vxc_address_item *item)
+int64_t vxc_address_registration_cost(const struct vxc_fsm *fsm,
+                                      const struct vxc_address_registration *item)
 {
     return vxc_usage_cost(fsm->address->name.size + item->node_id.size + item->data.size);
 }
@@ -488,11 +493,12 @@ int64_t vxc_address_item_cost(const struct vxc_fsm *fsm, const struct vxc_addres
 int64_t vxc_address_row_usage(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice key,
                               struct vxc_slice body)
 {
-    const int64_t framing = (int64_t)vxc_address_item_size(vxc_slice(NULL, 0), vxc_slice(NULL, 0));
+    const int64_t framing =
+        (int64_t)vxc_registration_encoded_size(vxc_slice(NULL, 0), vxc_slice(NULL, 0));
     int64_t count, view_size;
 
     (void)fsm, (void)namespace_id;
-    if (vxc_address_key_of(key).size != key.size) {
+    if (vxc_address_header_key_of_row(key).size != key.size) {
         return 0;
     }
     if (body.size <= HEADER_HEAD_SIZE) {
@@ -505,17 +511,18 @@ int64_t vxc_address_row_usage(struct vxc_fsm *fsm, uint64_t namespace_id, struct
 
 static void disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice row_key)
 {
-    vxc_session_disown(fsm, session, VXC_OWNED_REGISTRATION, row_key);
+    vxc_session_remove_owned_item(fsm, session, VXC_OWNED_REGISTRATION, row_key);
     vxc_session_adjust_registration_count(fsm, session, -1);
 }
 
-void vxc_address_put(struct vxc_fsm *fsm, struct vxc_slice row_key, struct vxc_address_item item,
-                     const struct vxc_address_item *old)
+void vxc_address_put_registration(struct vxc_fsm *fsm, struct vxc_slice row_key,
+                                  struct vxc_address_registration item,
+                                  const struct vxc_address_registration *old)
 {
     struct vxc_address_edit *edit = fsm->address;
 
     if (old != NULL && vxc_registration_is_marked(fsm, old->session, row_key)) {
-        vxc_address_remove(fsm, row_key, old);
+        vxc_address_remove_registration(fsm, row_key, old);
         old = NULL;
     }
     const bool changed = old == NULL || !vxc_slice_equal(old->data, item.data);
@@ -529,12 +536,12 @@ void vxc_address_put(struct vxc_fsm *fsm, struct vxc_slice row_key, struct vxc_a
         edit->count++;
     } else {
         item.order = old->order;
-        edit->view_size -= (uint32_t)vxc_address_item_size(old->node_id, old->data);
+        edit->view_size -= (uint32_t)vxc_registration_encoded_size(old->node_id, old->data);
     }
-    edit->view_size += (uint32_t)vxc_address_item_size(item.node_id, item.data);
+    edit->view_size += (uint32_t)vxc_registration_encoded_size(item.node_id, item.data);
     vxc_usage_adjust(fsm, namespace_of(edit),
-                     vxc_address_item_cost(fsm, &item) -
-                         (old != NULL ? vxc_address_item_cost(fsm, old) : 0));
+                     vxc_address_registration_cost(fsm, &item) -
+                         (old != NULL ? vxc_address_registration_cost(fsm, old) : 0));
     edit->changed = edit->changed || changed;
     if (changed && edit->watched) {
         list_add(&edit->added, &item, item.data);
@@ -546,24 +553,24 @@ void vxc_address_put(struct vxc_fsm *fsm, struct vxc_slice row_key, struct vxc_a
     vxc_must(vxc_buffer_put_bytes(&edit->head, item.node_id));
     vxc_table_put(fsm->table, VXC_DB_REGISTRATIONS, row_key, vxc_buffer_slice(&edit->head),
                   item.data);
-    vxc_skips_on_put(fsm, &edit->key);
+    vxc_skip_cache_on_put(fsm, &edit->key);
     if (old != NULL && !owned) {
         disown(fsm, old->session, row_key);
     }
     if (!owned) {
-        vxc_session_own(fsm, item.session, VXC_OWNED_REGISTRATION, row_key);
+        vxc_session_add_owned_item(fsm, item.session, VXC_OWNED_REGISTRATION, row_key);
         vxc_session_adjust_registration_count(fsm, item.session, 1);
     }
 }
 
-void vxc_address_remove(struct vxc_fsm *fsm, struct vxc_slice row_key,
-                        const struct vxc_address_item *item)
+void vxc_address_remove_registration(struct vxc_fsm *fsm, struct vxc_slice row_key,
+                                     const struct vxc_address_registration *item)
 {
     struct vxc_address_edit *edit = fsm->address;
 
     edit->count--;
-    edit->view_size -= (uint32_t)vxc_address_item_size(item->node_id, item->data);
-    vxc_usage_adjust(fsm, namespace_of(edit), -vxc_address_item_cost(fsm, item));
+    edit->view_size -= (uint32_t)vxc_registration_encoded_size(item->node_id, item->data);
+    vxc_usage_adjust(fsm, namespace_of(edit), -vxc_address_registration_cost(fsm, item));
     edit->changed = true;
     if (edit->watched) {
         list_add(&edit->removed, item, vxc_slice(NULL, 0));

@@ -21,14 +21,14 @@
 #include "fsm/state.h"
 
 /* Limit on the encoded list of one address. It must fit in a reply, and twice in a delta event. */
-#define VXC_ADDRESS_VIEW_SIZE_MAX (4u * VXC_MIB)
+#define VXC_ADDRESS_LIST_SIZE_MAX (4u * VXC_MIB)
 
-static_assert(3 * VXC_ADDRESS_VIEW_SIZE_MAX + VXC_NAME_SIZE_MAX < VXC_VALUE_SIZE_MAX,
+static_assert(3 * VXC_ADDRESS_LIST_SIZE_MAX + VXC_NAME_SIZE_MAX < VXC_VALUE_SIZE_MAX,
               "a registration event fits a frame");
 
 enum { VXC_ADDRESS_TAG = 'r', VXC_ADDRESS_PREFIX_SIZE = 1 + 8 };
 
-struct vxc_address_item {
+struct vxc_address_registration {
     uint64_t order;
     uint64_t session;
     uint64_t seq;
@@ -38,7 +38,7 @@ struct vxc_address_item {
 };
 
 /* Bytes that a registration adds to an encoded list. */
-static inline size_t vxc_address_item_size(struct vxc_slice node_id, struct vxc_slice data)
+static inline size_t vxc_registration_encoded_size(struct vxc_slice node_id, struct vxc_slice data)
 {
     return 4 + 4 + 8 + node_id.size + data.size;
 }
@@ -49,9 +49,9 @@ void vxc_address_key(struct vxc_row_key *key, uint64_t namespace_id, struct vxc_
 /* The common key prefix of all addresses that begin with `name`. */
 void vxc_address_key_prefix(struct vxc_row_key *key, uint64_t namespace_id, struct vxc_slice name);
 /* The header key that a row key starts with; size 0 when it is malformed. */
-struct vxc_slice vxc_address_key_of(struct vxc_slice row_key);
+struct vxc_slice vxc_address_header_key_of_row(struct vxc_slice row_key);
 /* Advances *key, a header key, past all rows of its address. */
-void vxc_address_key_skip(struct vxc_row_key *key);
+void vxc_address_key_advance_past_rows(struct vxc_row_key *key);
 
 /* ---- a whole list in memory, of either format ---- */
 
@@ -62,21 +62,21 @@ struct vxc_address {
     bool hash_collision;   /* the row belongs to another long address with the same hash */
     struct vxc_buffer row; /* owned; `name` and `items` point into it */
     struct vxc_slice name;
-    struct vxc_address_item *items; /* owned */
+    struct vxc_address_registration *items; /* owned */
     size_t count;
     size_t capacity;
 };
 
 /* The item is borrowed until the next push. */
-struct vxc_address_item *vxc_address_push(struct vxc_address *address,
-                                          struct vxc_address_item item);
+struct vxc_address_registration *
+vxc_address_append_registration(struct vxc_address *address, struct vxc_address_registration item);
 void vxc_address_deinit(struct vxc_address *address);
 /* Writes the list to `out` as pairs (node id, seq + data). */
 struct vxc_slice vxc_address_encode(const struct vxc_address *address, struct vxc_buffer *out);
 
 /* Adds the next row of a scan to `rows`, which is empty before a header. Returns 0 once the address
  * is complete, VXC_ENOTFOUND while rows are missing, VXC_ECORRUPT or VXC_ENOMEM. */
-int vxc_address_collect(struct vxc_buffer *rows, struct vxc_slice key, struct vxc_slice body);
+int vxc_address_collect_row(struct vxc_buffer *rows, struct vxc_slice key, struct vxc_slice body);
 /* Points `name` and `items` into the collected `rows`. May return VXC_ECORRUPT. */
 int vxc_address_decode(struct vxc_slice rows, struct vxc_address *address);
 /* Reads the next address of a scan: its key and name into `address`, which is zeroed or was read
@@ -105,30 +105,36 @@ struct vxc_address_edit {
     uint64_t version;       /* counts the edits that changed something */
 };
 
-struct vxc_address_edit *vxc_address_open(struct vxc_fsm *fsm, uint64_t namespace_id,
-                                          struct vxc_slice name);
+struct vxc_address_edit *vxc_address_edit_begin(struct vxc_fsm *fsm, uint64_t namespace_id,
+                                                struct vxc_slice name);
 /* Begins editing the address of a registration's row, after finishing the edit of any other
  * address. */
-struct vxc_address_edit *vxc_address_open_row(struct vxc_fsm *fsm, struct vxc_slice row_key);
+struct vxc_address_edit *vxc_address_edit_begin_at_row(struct vxc_fsm *fsm,
+                                                       struct vxc_slice row_key);
 /* Writes the header and notifies the watchers, if something changed. No-op if no address is being
  * edited. */
-void vxc_address_close(struct vxc_fsm *fsm);
+void vxc_address_edit_finish(struct vxc_fsm *fsm);
 /* True while the rows of this address are partly changed. */
-bool vxc_address_is_open(const struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice name);
+bool vxc_address_is_being_edited(const struct vxc_fsm *fsm, uint64_t namespace_id,
+                                 struct vxc_slice name);
 
 /* The namespace usage charged for a registration at the address being edited. */
-int64_t vxc_address_item_cost(const struct vxc_fsm *fsm, const struct vxc_address_item *item);
+int64_t vxc_address_registration_cost(const struct vxc_fsm *fsm,
+                                      const struct vxc_address_registration *item);
 /* The row key of a registration at the address being edited. */
-void vxc_address_item_key(const struct vxc_fsm *fsm, struct vxc_row_key *key,
-                          struct vxc_slice node_id, uint64_t seq);
+void vxc_address_registration_key(const struct vxc_fsm *fsm, struct vxc_row_key *key,
+                                  struct vxc_slice node_id, uint64_t seq);
 /* The slices borrow from the table until its next change. False when there is no such row. */
-bool vxc_address_get(struct vxc_fsm *fsm, struct vxc_slice row_key, struct vxc_address_item *item);
-/* Adds a registration, or updates and takes over `old`, just returned by vxc_address_get(). The
- * caller has checked the limits. `item` must not borrow from the table. */
-void vxc_address_put(struct vxc_fsm *fsm, struct vxc_slice row_key, struct vxc_address_item item,
-                     const struct vxc_address_item *old);
-/* Removes `item`, just returned by vxc_address_get(). */
-void vxc_address_remove(struct vxc_fsm *fsm, struct vxc_slice row_key,
-                        const struct vxc_address_item *item);
+bool vxc_address_get_registration(struct vxc_fsm *fsm, struct vxc_slice row_key,
+                                  struct vxc_address_registration *item);
+/* Adds a registration, or updates and takes over `old`, just returned by
+ * vxc_address_get_registration(). The caller has checked the limits. `item` must not borrow from
+ * the table. */
+void vxc_address_put_registration(struct vxc_fsm *fsm, struct vxc_slice row_key,
+                                  struct vxc_address_registration item,
+                                  const struct vxc_address_registration *old);
+/* Removes `item`, just returned by vxc_address_get_registration(). */
+void vxc_address_remove_registration(struct vxc_fsm *fsm, struct vxc_slice row_key,
+                                     const struct vxc_address_registration *item);
 
 #endif

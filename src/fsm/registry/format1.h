@@ -16,7 +16,7 @@ void vxc_address_load_row(struct vxc_fsm *fsm, struct vxc_address *address);
 void vxc_address_store(struct vxc_fsm *fsm, const struct vxc_address *address);
 
 size_t vxc_address_count_owned(const struct vxc_address *address, uint64_t session);
-size_t vxc_address_view_size(const struct vxc_address *address);
+size_t vxc_address_encoded_list_size(const struct vxc_address *address);
 /* Sends the watchers the whole list. */
 void vxc_address_notify(struct vxc_fsm *fsm, const struct vxc_address *address);
 /* Updates a session's ownership and count after its registrations at the address went from `before`
@@ -30,9 +30,10 @@ void vxc_address_update_owner(struct vxc_fsm *fsm, const struct vxc_address *add
 void vxc_format1_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
                        struct vxc_result *result);
 /* On failure, sets *text. Sets *changed if readers would see a change. */
-int vxc_format1_resync(struct vxc_fsm *fsm, const struct vxc_resync_set *wanted, bool *changed,
-                       const char **text);
-void vxc_format1_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key);
+int vxc_format1_resync(struct vxc_fsm *fsm, const struct vxc_wanted_registrations *wanted,
+                       bool *changed, const char **text);
+void vxc_format1_remove_session_from_address(struct vxc_fsm *fsm, uint64_t session,
+                                             struct vxc_slice key);
 void vxc_format1_list(struct vxc_fsm *fsm, const struct vxc_command *query,
                       struct vxc_result *result);
 

@@ -18,8 +18,8 @@
 static void address_key(struct vxc_row_key *key, uint64_t namespace_id, struct vxc_slice name)
 {
     vxc_row_key_begin(key);
-    vxc_row_key_u64(key, namespace_id);
-    vxc_row_key_user(key, name);
+    vxc_row_key_append_u64(key, namespace_id);
+    vxc_row_key_append_user_key(key, name);
 }
 
 int vxc_format1_decode(struct vxc_slice body, struct vxc_address *address)
@@ -28,11 +28,11 @@ int vxc_format1_decode(struct vxc_slice body, struct vxc_address *address)
 
     address->name = vxc_reader_bytes(&reader);
     while (vxc_reader_ok(&reader) && vxc_reader_left(&reader) > 0) {
-        struct vxc_address_item item = {.session = vxc_reader_u64(&reader)};
+        struct vxc_address_registration item = {.session = vxc_reader_u64(&reader)};
         item.seq = vxc_reader_u64(&reader);
         item.node_id = vxc_reader_bytes(&reader);
         item.data = vxc_reader_bytes(&reader);
-        (void)vxc_address_push(address, item);
+        (void)vxc_address_append_registration(address, item);
     }
     return vxc_reader_ok(&reader) && address->count > 0 ? 0 : VXC_ECORRUPT;
 }
@@ -77,7 +77,7 @@ void vxc_address_store(struct vxc_fsm *fsm, const struct vxc_address *address)
     }
     vxc_must(vxc_buffer_put_bytes(&body, address->name));
     for (size_t i = 0; i < address->count; i++) {
-        const struct vxc_address_item *item = &address->items[i];
+        const struct vxc_address_registration *item = &address->items[i];
         vxc_must(vxc_buffer_put_u64(&body, item->session));
         vxc_must(vxc_buffer_put_u64(&body, item->seq));
         vxc_must(vxc_buffer_put_bytes(&body, item->node_id));
@@ -90,11 +90,11 @@ void vxc_address_store(struct vxc_fsm *fsm, const struct vxc_address *address)
 
 /* ---- the list of an address ---- */
 
-static struct vxc_address_item *find_item(const struct vxc_address *address,
-                                          struct vxc_slice node_id, uint64_t seq)
+static struct vxc_address_registration *find_item(const struct vxc_address *address,
+                                                  struct vxc_slice node_id, uint64_t seq)
 {
     for (size_t i = 0; i < address->count; i++) {
-        struct vxc_address_item *item = &address->items[i];
+        struct vxc_address_registration *item = &address->items[i];
         if (item->seq == seq && vxc_slice_equal(item->node_id, node_id)) {
             return item;
         }
@@ -112,12 +112,12 @@ size_t vxc_address_count_owned(const struct vxc_address *address, uint64_t sessi
     return count;
 }
 
-size_t vxc_address_view_size(const struct vxc_address *address)
+size_t vxc_address_encoded_list_size(const struct vxc_address *address)
 {
     size_t size = 4;
 
     for (size_t i = 0; i < address->count; i++) {
-        size += vxc_address_item_size(address->items[i].node_id, address->items[i].data);
+        size += vxc_registration_encoded_size(address->items[i].node_id, address->items[i].data);
     }
     return size;
 }
@@ -141,15 +141,15 @@ void vxc_address_update_owner(struct vxc_fsm *fsm, const struct vxc_address *add
     struct vxc_slice key = vxc_row_key_slice(&address->key);
 
     if (before == 0 && after != 0) {
-        vxc_session_own(fsm, session, VXC_OWNED_REGISTRATION, key);
+        vxc_session_add_owned_item(fsm, session, VXC_OWNED_REGISTRATION, key);
     }
     vxc_session_adjust_registration_count(fsm, session, (int64_t)after - (int64_t)before);
     if (before != 0 && after == 0) {
-        vxc_session_disown(fsm, session, VXC_OWNED_REGISTRATION, key);
+        vxc_session_remove_owned_item(fsm, session, VXC_OWNED_REGISTRATION, key);
     }
 }
 
-static void item_remove(struct vxc_address *address, struct vxc_address_item *item)
+static void item_remove(struct vxc_address *address, struct vxc_address_registration *item)
 {
     size_t position = (size_t)(item - address->items);
 
@@ -163,16 +163,17 @@ static void item_remove(struct vxc_address *address, struct vxc_address_item *it
 static bool add_item(struct vxc_fsm *fsm, const struct vxc_command *command,
                      struct vxc_address *address)
 {
-    struct vxc_address_item *item = find_item(address, command->key, (uint64_t)command->a);
+    struct vxc_address_registration *item = find_item(address, command->key, (uint64_t)command->a);
     size_t count_before = vxc_address_count_owned(address, command->session);
     uint64_t previous_owner = 0;
     size_t other_count_before = 0;
     bool changed = item == NULL || !vxc_slice_equal(item->data, command->value);
 
     if (item == NULL) {
-        item = vxc_address_push(address, (struct vxc_address_item){.session = command->session,
-                                                                   .seq = (uint64_t)command->a,
-                                                                   .node_id = command->key});
+        item = vxc_address_append_registration(
+            address, (struct vxc_address_registration){.session = command->session,
+                                                       .seq = (uint64_t)command->a,
+                                                       .node_id = command->key});
     } else if (item->session != command->session) {
         previous_owner = item->session;
         other_count_before = vxc_address_count_owned(address, previous_owner);
@@ -197,15 +198,16 @@ static bool add_item(struct vxc_fsm *fsm, const struct vxc_command *command,
 static void apply_add(struct vxc_fsm *fsm, const struct vxc_command *command,
                       struct vxc_address *address, struct vxc_result *result)
 {
-    const struct vxc_address_item *item = find_item(address, command->key, (uint64_t)command->a);
+    const struct vxc_address_registration *item =
+        find_item(address, command->key, (uint64_t)command->a);
     bool own = item != NULL && item->session == command->session;
-    size_t size =
-        vxc_address_view_size(address) + vxc_address_item_size(command->key, command->value);
+    size_t size = vxc_address_encoded_list_size(address) +
+                  vxc_registration_encoded_size(command->key, command->value);
     const char *text = NULL;
     int rv;
 
     if (item != NULL) {
-        size -= vxc_address_item_size(item->node_id, item->data);
+        size -= vxc_registration_encoded_size(item->node_id, item->data);
     }
     rv = vxc_registration_check_limits(fsm, command->session, own ? 0 : 1, size, &text);
     if (rv != 0) {
@@ -219,7 +221,7 @@ static void apply_add(struct vxc_fsm *fsm, const struct vxc_command *command,
 static void apply_remove(struct vxc_fsm *fsm, const struct vxc_command *command,
                          struct vxc_address *address, struct vxc_result *result)
 {
-    struct vxc_address_item *item = find_item(address, command->key, (uint64_t)command->a);
+    struct vxc_address_registration *item = find_item(address, command->key, (uint64_t)command->a);
 
     if (item != NULL) {
         uint64_t owner = item->session;
@@ -252,7 +254,8 @@ void vxc_format1_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
     vxc_address_deinit(&address);
 }
 
-void vxc_format1_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key)
+void vxc_format1_remove_session_from_address(struct vxc_fsm *fsm, uint64_t session,
+                                             struct vxc_slice key)
 {
     struct vxc_address address = {0};
     size_t kept = 0;
@@ -303,6 +306,6 @@ void vxc_format1_list(struct vxc_fsm *fsm, const struct vxc_command *query,
                                      .read = read_row};
 
     vxc_row_key_begin(&source.prefix);
-    vxc_row_key_u64(&source.prefix, query->namespace_id);
+    vxc_row_key_append_u64(&source.prefix, query->namespace_id);
     vxc_page_read_rows(fsm, &source, query->key, query->b, NULL, result);
 }

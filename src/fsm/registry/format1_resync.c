@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 /* End of the run of registrations that have the same address as adds[first]. */
-static size_t run_end(const struct vxc_resync_set *wanted, size_t first)
+static size_t end_of_same_address(const struct vxc_wanted_registrations *wanted, size_t first)
 {
     size_t end = first + 1;
 
@@ -19,10 +19,10 @@ static size_t run_end(const struct vxc_resync_set *wanted, size_t first)
     return end;
 }
 
-static int compare_add_item(const void *key, const void *element)
+static int compare_item_to_wanted(const void *key, const void *element)
 {
-    const struct vxc_address_item *item = key;
-    const struct vxc_resync_item *add = element;
+    const struct vxc_address_registration *item = key;
+    const struct vxc_wanted_registration *add = element;
     int order = vxc_slice_compare(item->node_id, add->node_id);
 
     if (order == 0 && item->seq != add->seq) {
@@ -33,17 +33,18 @@ static int compare_add_item(const void *key, const void *element)
 
 /* Makes adds[0..count) the session's only registrations at the address, taking over matching ones
  * from other sessions. Returns true if readers would see a change. */
-static bool merge(struct vxc_address *address, const struct vxc_resync_item *adds, size_t count,
-                  uint64_t session)
+static bool merge_wanted_registrations(struct vxc_address *address,
+                                       const struct vxc_wanted_registration *adds, size_t count,
+                                       uint64_t session)
 {
     bool *found = vxc_must_calloc(count, sizeof *found);
     size_t filled = 0;
     bool changed = false;
 
     for (size_t i = 0; i < address->count; i++) {
-        struct vxc_address_item item = address->items[i];
-        const struct vxc_resync_item *add =
-            bsearch(&item, adds, count, sizeof *adds, compare_add_item);
+        struct vxc_address_registration item = address->items[i];
+        const struct vxc_wanted_registration *add =
+            bsearch(&item, adds, count, sizeof *adds, compare_item_to_wanted);
         if (add == NULL && item.session == session) {
             changed = true;
             continue;
@@ -61,10 +62,11 @@ static bool merge(struct vxc_address *address, const struct vxc_resync_item *add
     for (size_t i = 0; i < count; i++) {
         if (!found[i]) {
             changed = true;
-            (void)vxc_address_push(address, (struct vxc_address_item){.session = session,
-                                                                      .seq = adds[i].seq,
-                                                                      .node_id = adds[i].node_id,
-                                                                      .data = adds[i].data});
+            (void)vxc_address_append_registration(
+                address, (struct vxc_address_registration){.session = session,
+                                                           .seq = adds[i].seq,
+                                                           .node_id = adds[i].node_id,
+                                                           .data = adds[i].data});
         }
     }
     vxc_free(found);
@@ -72,18 +74,21 @@ static bool merge(struct vxc_address *address, const struct vxc_resync_item *add
 }
 
 /* Checks every address for collisions and size before anything is written. */
-static int check_wanted(struct vxc_fsm *fsm, const struct vxc_resync_set *wanted, const char **text)
+static int check_wanted_addresses(struct vxc_fsm *fsm,
+                                  const struct vxc_wanted_registrations *wanted, const char **text)
 {
     int rv = 0;
 
     for (size_t first = 0, end; rv == 0 && first < wanted->count; first = end) {
         struct vxc_address address;
-        end = run_end(wanted, first);
+        end = end_of_same_address(wanted, first);
         vxc_address_load(fsm, wanted->namespace_id, wanted->adds[first].name, &address);
         rv = vxc_registration_check_collision(address.hash_collision, text);
         if (rv == 0) {
-            (void)merge(&address, &wanted->adds[first], end - first, wanted->session);
-            rv = vxc_address_view_size(&address) > VXC_ADDRESS_VIEW_SIZE_MAX ? VXC_ELIMIT : 0;
+            (void)merge_wanted_registrations(&address, &wanted->adds[first], end - first,
+                                             wanted->session);
+            rv = vxc_address_encoded_list_size(&address) > VXC_ADDRESS_LIST_SIZE_MAX ? VXC_ELIMIT
+                                                                                     : 0;
             *text = "the registrations of an address would exceed the limit of 4 MiB";
         }
         vxc_address_deinit(&address);
@@ -110,10 +115,10 @@ static void update_previous_owner(struct vxc_fsm *fsm, const struct vxc_address 
     vxc_address_update_owner(fsm, address, owner, left + taken, left);
 }
 
-static bool resync_address(struct vxc_fsm *fsm, const struct vxc_resync_set *wanted, size_t first,
-                           size_t end)
+static bool resync_address(struct vxc_fsm *fsm, const struct vxc_wanted_registrations *wanted,
+                           size_t first, size_t end)
 {
-    const struct vxc_resync_item *adds = &wanted->adds[first];
+    const struct vxc_wanted_registration *adds = &wanted->adds[first];
     struct vxc_address address;
     uint64_t session = wanted->session;
     size_t count_before;
@@ -122,7 +127,7 @@ static bool resync_address(struct vxc_fsm *fsm, const struct vxc_resync_set *wan
 
     vxc_address_load(fsm, wanted->namespace_id, adds[0].name, &address);
     count_before = vxc_address_count_owned(&address, session);
-    changed = merge(&address, adds, end - first, session);
+    changed = merge_wanted_registrations(&address, adds, end - first, session);
     for (size_t i = 0; i < address.count; i++) {
         any_taken = any_taken || address.items[i].previous_owner != 0;
     }
@@ -143,14 +148,15 @@ static bool resync_address(struct vxc_fsm *fsm, const struct vxc_resync_set *wan
     return changed;
 }
 
-static int compare_name_add(const void *key, const void *element)
+static int compare_address_to_wanted(const void *key, const void *element)
 {
     return vxc_slice_compare(*(const struct vxc_slice *)key,
-                             ((const struct vxc_resync_item *)element)->name);
+                             ((const struct vxc_wanted_registration *)element)->name);
 }
 
 /* Removes the session from an address where it wants no registration. Returns true if it did. */
-static bool drop_unwanted_address(struct vxc_fsm *fsm, const struct vxc_resync_set *wanted,
+static bool drop_unwanted_address(struct vxc_fsm *fsm,
+                                  const struct vxc_wanted_registrations *wanted,
                                   struct vxc_slice key)
 {
     struct vxc_slice body;
@@ -164,31 +170,31 @@ static bool drop_unwanted_address(struct vxc_fsm *fsm, const struct vxc_resync_s
     reader = vxc_reader(body);
     name = vxc_reader_bytes(&reader);
     if (vxc_load_be64(key.data) == wanted->namespace_id &&
-        bsearch(&name, wanted->adds, wanted->count, sizeof *wanted->adds, compare_name_add) !=
-            NULL) {
+        bsearch(&name, wanted->adds, wanted->count, sizeof *wanted->adds,
+                compare_address_to_wanted) != NULL) {
         return false;
     }
-    vxc_format1_disown(fsm, wanted->session, key);
+    vxc_format1_remove_session_from_address(fsm, wanted->session, key);
     return true;
 }
 
-int vxc_format1_resync(struct vxc_fsm *fsm, const struct vxc_resync_set *wanted, bool *changed,
-                       const char **text)
+int vxc_format1_resync(struct vxc_fsm *fsm, const struct vxc_wanted_registrations *wanted,
+                       bool *changed, const char **text)
 {
-    struct vxc_owned_cursor owned = {0};
+    struct vxc_owned_item_cursor owned = {0};
     struct vxc_slice key;
-    const int rv = check_wanted(fsm, wanted, text);
+    const int rv = check_wanted_addresses(fsm, wanted, text);
 
     if (rv != 0) {
         return rv;
     }
-    vxc_owned_open(&owned, wanted->session, VXC_OWNED_REGISTRATION, vxc_slice(NULL, 0));
-    while (vxc_owned_next(fsm, &owned, &key)) {
+    vxc_owned_item_cursor_open(&owned, wanted->session, VXC_OWNED_REGISTRATION, vxc_slice(NULL, 0));
+    while (vxc_owned_item_cursor_next(fsm, &owned, &key)) {
         *changed |= drop_unwanted_address(fsm, wanted, key);
     }
-    vxc_owned_deinit(&owned);
+    vxc_owned_item_cursor_deinit(&owned);
     for (size_t first = 0, end; first < wanted->count; first = end) {
-        end = run_end(wanted, first);
+        end = end_of_same_address(wanted, first);
         *changed |= resync_address(fsm, wanted, first, end);
     }
     return 0;

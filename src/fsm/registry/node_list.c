@@ -46,19 +46,19 @@ struct vxc_node_list *vxc_node_list_ensure(struct vxc_node_registry *registry,
     return list;
 }
 
-static void view_append(struct vxc_node_list *list, const struct vxc_node_entry *entry)
+static void append_encoded_id(struct vxc_node_list *list, const struct vxc_node_entry *entry)
 {
     vxc_must(vxc_buffer_put_bytes(&list->view, entry->node_id));
     vxc_store_u32(list->view.data, (uint32_t)list->count);
 }
 
-struct vxc_slice vxc_node_list_view(struct vxc_node_list *list)
+struct vxc_slice vxc_node_list_encoded_ids(struct vxc_node_list *list)
 {
     if (!list->view_current) {
         vxc_buffer_clear(&list->view);
         vxc_must(vxc_buffer_put_u32(&list->view, (uint32_t)list->count));
         for (size_t i = 0; i < list->count; i++) {
-            view_append(list, &list->entries[i]);
+            append_encoded_id(list, &list->entries[i]);
         }
         list->view_current = true;
     }
@@ -79,7 +79,7 @@ void vxc_node_list_push(struct vxc_node_list *list, uint64_t order, struct vxc_s
     entry->node_id = vxc_must_copy(node_id);
     list->view_size += 4 + node_id.size;
     if (list->view_current) {
-        view_append(list, entry);
+        append_encoded_id(list, entry);
     }
 }
 
@@ -149,8 +149,8 @@ void vxc_node_list_add_departed(struct vxc_node_registry *registry, struct vxc_n
     }
 }
 
-size_t vxc_node_list_view_at(const struct vxc_node_list *list, uint64_t epoch,
-                             struct vxc_buffer *out)
+size_t vxc_node_list_encode_at_epoch(const struct vxc_node_list *list, uint64_t epoch,
+                                     struct vxc_buffer *out)
 {
     const size_t remaining = vxc_node_list_position(list, epoch + 1);
     const size_t changes = (size_t)(list->epoch - epoch);

@@ -48,10 +48,10 @@ void vxc_node_list_add_departed(struct vxc_node_registry *registry, struct vxc_n
 /* Position of the first node whose join order is at least `order`. */
 size_t vxc_node_list_position(const struct vxc_node_list *list, uint64_t order);
 /* The list of node ids in join order, borrowed until the next join or leave. */
-struct vxc_slice vxc_node_list_view(struct vxc_node_list *list);
+struct vxc_slice vxc_node_list_encoded_ids(struct vxc_node_list *list);
 /* Writes the list as of an earlier epoch to `out`, without departed nodes that were forgotten
  * (VXC_DEPARTED_NODES_MAX). Returns the number of nodes examined. */
-size_t vxc_node_list_view_at(const struct vxc_node_list *list, uint64_t epoch,
-                             struct vxc_buffer *out);
+size_t vxc_node_list_encode_at_epoch(const struct vxc_node_list *list, uint64_t epoch,
+                                     struct vxc_buffer *out);
 
 #endif

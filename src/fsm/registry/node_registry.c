@@ -66,9 +66,9 @@ struct node_row {
 static void row_key(struct vxc_row_key *key, uint64_t namespace_id, struct vxc_slice node_id)
 {
     vxc_row_key_begin(key);
-    vxc_row_key_u64(key, namespace_id);
-    vxc_row_key_u8(key, 'n');
-    vxc_row_key_user(key, node_id);
+    vxc_row_key_append_u64(key, namespace_id);
+    vxc_row_key_append_u8(key, 'n');
+    vxc_row_key_append_user_key(key, node_id);
 }
 
 static int row_decode(struct vxc_slice body, struct node_row *row)
@@ -161,7 +161,7 @@ int64_t vxc_node_row_usage(struct vxc_fsm *fsm, uint64_t namespace_id, struct vx
 static bool charge_usage(struct vxc_fsm *fsm, uint64_t namespace_id, int64_t growth,
                          struct vxc_result *result)
 {
-    if (!vxc_usage_admit(fsm, namespace_id, growth, result)) {
+    if (!vxc_usage_check_growth(fsm, namespace_id, growth, result)) {
         return false;
     }
     vxc_usage_adjust(fsm, namespace_id, growth);
@@ -171,8 +171,8 @@ static bool charge_usage(struct vxc_fsm *fsm, uint64_t namespace_id, int64_t gro
 static void epoch_key(struct vxc_row_key *key, uint64_t namespace_id)
 {
     vxc_row_key_begin(key);
-    vxc_row_key_u64(key, namespace_id);
-    vxc_row_key_u8(key, 'e');
+    vxc_row_key_append_u64(key, namespace_id);
+    vxc_row_key_append_u8(key, 'e');
 }
 
 static void epoch_put(struct vxc_fsm *fsm, const struct vxc_node_list *list)
@@ -287,7 +287,7 @@ static void notify(struct vxc_fsm *fsm, struct vxc_node_list *list, enum vxc_eve
     event.value = type == VXC_EVENT_NODE_LEFT ? vxc_slice(NULL, 0) : info_of(row);
     event.number = (int64_t)list->epoch;
     if (fsm->format == VXC_FORMAT_LISTS) {
-        event.view = vxc_node_list_view(list);
+        event.view = vxc_node_list_encoded_ids(list);
     } else {
         event.count = (uint32_t)list->count;
         event.join_order = type == VXC_EVENT_NODE_LEFT ? row->order : 0;
@@ -310,12 +310,12 @@ static void leave(struct vxc_fsm *fsm, struct vxc_session *session, struct node_
     list->after_expiry = fsm->format >= VXC_FORMAT_EPHEMERAL && vxc_session_has_expired(session);
     vxc_node_list_add_departed(fsm->nodes, list, row->order, list->epoch, row->node_id);
     epoch_put(fsm, list);
-    vxc_session_disown(fsm, row->session, VXC_OWNED_NODE, vxc_row_key_slice(&row->key));
+    vxc_session_remove_owned_item(fsm, row->session, VXC_OWNED_NODE, vxc_row_key_slice(&row->key));
     vxc_session_set_node(fsm, session, 0, vxc_slice(NULL, 0));
     notify(fsm, list, VXC_EVENT_NODE_LEFT, row);
 }
 
-void vxc_node_registry_disown(struct vxc_fsm *fsm, uint64_t id, struct vxc_slice key)
+void vxc_node_registry_remove_owned(struct vxc_fsm *fsm, uint64_t id, struct vxc_slice key)
 {
     struct vxc_session *session = vxc_session_find(fsm, id);
     struct node_row row;
@@ -385,7 +385,7 @@ static void join_new(struct vxc_fsm *fsm, const struct vxc_command *command,
     row->info = command->value;
     row_put(fsm, row);
     vxc_node_list_push(list, row->order, command->key);
-    vxc_session_own(fsm, command->session, VXC_OWNED_NODE, vxc_row_key_slice(&row->key));
+    vxc_session_add_owned_item(fsm, command->session, VXC_OWNED_NODE, vxc_row_key_slice(&row->key));
     vxc_session_set_node(fsm, session, command->namespace_id, command->key);
     notify(fsm, list, VXC_EVENT_NODE_JOINED, row);
 }
@@ -407,10 +407,12 @@ static void join_again(struct vxc_fsm *fsm, const struct vxc_command *command,
     row->info = new_info ? command->value : vxc_fsm_copy_to_scratch(fsm, row->info);
     row->has_info = row->has_info || new_info;
     if (previous_owner != session) {
-        vxc_session_disown(fsm, row->session, VXC_OWNED_NODE, vxc_row_key_slice(&row->key));
+        vxc_session_remove_owned_item(fsm, row->session, VXC_OWNED_NODE,
+                                      vxc_row_key_slice(&row->key));
         vxc_session_set_node(fsm, previous_owner, 0, vxc_slice(NULL, 0));
         row->session = command->session;
-        vxc_session_own(fsm, command->session, VXC_OWNED_NODE, vxc_row_key_slice(&row->key));
+        vxc_session_add_owned_item(fsm, command->session, VXC_OWNED_NODE,
+                                   vxc_row_key_slice(&row->key));
         vxc_session_set_node(fsm, session, command->namespace_id, command->key);
     } else if (!new_info) {
         return;
@@ -452,7 +454,7 @@ static void apply_join(struct vxc_fsm *fsm, const struct vxc_command *command,
     struct node_row row;
 
     if (rv == 0 && has_patterns) {
-        rv = vxc_ephemeral_check(command->expect, &text);
+        rv = vxc_ephemeral_check_patterns(command->expect, &text);
     }
     if (rv != 0) {
         vxc_result_fail(result, rv, text);
@@ -463,7 +465,7 @@ static void apply_join(struct vxc_fsm *fsm, const struct vxc_command *command,
 
         /* Skip the limit check if the join destroys ephemeral objects, which may be what fills the
          * namespace. */
-        if (!destroys && !vxc_usage_admit(fsm, command->namespace_id, cost, result)) {
+        if (!destroys && !vxc_usage_check_growth(fsm, command->namespace_id, cost, result)) {
             return;
         }
         vxc_usage_adjust(fsm, command->namespace_id, cost);
@@ -483,7 +485,7 @@ static void apply_join(struct vxc_fsm *fsm, const struct vxc_command *command,
     }
     list = vxc_node_list_ensure(fsm->nodes, command->namespace_id);
     if (fsm->format == VXC_FORMAT_LISTS) {
-        result->value = vxc_node_list_view(list);
+        result->value = vxc_node_list_encoded_ids(list);
         fsm->extra_work += result->value.size / VXC_WORK_UNIT_BYTES + list->count / 16;
     }
     result->number = (int64_t)list->epoch;
@@ -513,8 +515,8 @@ static bool find_session_node(struct vxc_fsm *fsm, const struct vxc_command *com
     return true;
 }
 
-static void on_left(struct vxc_fsm *fsm, uint64_t session, uint64_t namespace_id,
-                    struct vxc_result *result)
+static void on_node_left(struct vxc_fsm *fsm, uint64_t session, uint64_t namespace_id,
+                         struct vxc_result *result)
 {
     (void)session;
     result->found = true;
@@ -533,8 +535,8 @@ static void apply_leave(struct vxc_fsm *fsm, const struct vxc_command *command,
         }
         return;
     }
-    vxc_session_withdraw(fsm, command->session, vxc_session_node_namespace(session), result,
-                         on_left);
+    vxc_session_withdraw_registrations(fsm, command->session, vxc_session_node_namespace(session),
+                                       result, on_node_left);
 }
 
 static void apply_set_info(struct vxc_fsm *fsm, const struct vxc_command *command,
@@ -612,8 +614,8 @@ static void query_get(struct vxc_fsm *fsm, const struct vxc_command *query,
 
 /* Finds the first position after the cursor (byte 1, join order). False if the cursor is
  * malformed. */
-static bool list_position(const struct vxc_node_list *list, struct vxc_slice cursor,
-                          size_t *position)
+static bool position_after_cursor(const struct vxc_node_list *list, struct vxc_slice cursor,
+                                  size_t *position)
 {
     *position = 0;
     if (cursor.data == NULL) {
@@ -635,7 +637,7 @@ static void query_list(struct vxc_fsm *fsm, const struct vxc_command *query,
     size_t position;
     bool more = false;
 
-    if (!list_position(list, query->key, &position)) {
+    if (!position_after_cursor(list, query->key, &position)) {
         vxc_result_fail(result, VXC_EINVAL, VXC_TEXT_CURSOR);
         return;
     }
@@ -692,13 +694,14 @@ void vxc_nodes_omit_marked(struct vxc_fsm *fsm, uint64_t namespace_id, struct vx
     vxc_store_u32(list->data, count);
 }
 
-enum vxc_presence vxc_fsm_node_presence(struct vxc_fsm *fsm, uint64_t namespace_id,
-                                        bool (*is_alive)(void *data, uint64_t session), void *data)
+enum vxc_node_presence vxc_fsm_node_presence(struct vxc_fsm *fsm, uint64_t namespace_id,
+                                             bool (*is_alive)(void *data, uint64_t session),
+                                             void *data)
 {
     const struct vxc_node_list *list = vxc_node_list_find(fsm->nodes, namespace_id);
-    enum vxc_presence presence = list != NULL && list->count == 0 && list->after_expiry
-                                     ? VXC_PRESENCE_EXPIRED
-                                     : VXC_PRESENCE_NONE;
+    enum vxc_node_presence presence = list != NULL && list->count == 0 && list->after_expiry
+                                          ? VXC_PRESENCE_EXPIRED
+                                          : VXC_PRESENCE_NONE;
 
     for (size_t i = 0; list != NULL && i < list->count; i++) {
         struct node_row row = {0};

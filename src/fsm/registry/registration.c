@@ -52,7 +52,7 @@ int vxc_registration_check_limits(struct vxc_fsm *fsm, uint64_t session, uint64_
         *text = "the session has too many registrations";
         return VXC_ELIMIT;
     }
-    if (size > VXC_ADDRESS_VIEW_SIZE_MAX) {
+    if (size > VXC_ADDRESS_LIST_SIZE_MAX) {
         *text = "the registrations of this address would exceed the limit of 4 MiB";
         return VXC_ELIMIT;
     }
@@ -65,8 +65,9 @@ size_t vxc_registration_list_size(struct vxc_fsm *fsm, uint64_t namespace_id, si
     struct vxc_buffer list = {0};
     size_t size = edit->view_size;
 
-    if (size + growth > VXC_ADDRESS_VIEW_SIZE_MAX && vxc_sessions_have_marks(fsm)) {
-        size = vxc_registration_view(fsm, namespace_id, vxc_buffer_slice(&edit->name), &list).size;
+    if (size + growth > VXC_ADDRESS_LIST_SIZE_MAX && vxc_sessions_have_marks(fsm)) {
+        size = vxc_registration_encode_list(fsm, namespace_id, vxc_buffer_slice(&edit->name), &list)
+                   .size;
         vxc_buffer_free(&list);
     }
     return size;
@@ -77,37 +78,37 @@ size_t vxc_registration_list_size(struct vxc_fsm *fsm, uint64_t namespace_id, si
 /* Adds or removes a registration at the address being edited. */
 static int add_or_remove(struct vxc_fsm *fsm, const struct vxc_command *command, const char **text)
 {
-    const struct vxc_address_item item = {.session = command->session,
-                                          .seq = (uint64_t)command->a,
-                                          .node_id = command->key,
-                                          .data = command->value};
-    size_t size = vxc_address_item_size(item.node_id, item.data);
-    struct vxc_address_item old;
+    const struct vxc_address_registration item = {.session = command->session,
+                                                  .seq = (uint64_t)command->a,
+                                                  .node_id = command->key,
+                                                  .data = command->value};
+    size_t size = vxc_registration_encoded_size(item.node_id, item.data);
+    struct vxc_address_registration old;
     struct vxc_row_key key;
     bool exists, is_visible;
     int rv;
 
-    vxc_address_item_key(fsm, &key, item.node_id, item.seq);
-    exists = vxc_address_get(fsm, vxc_row_key_slice(&key), &old);
+    vxc_address_registration_key(fsm, &key, item.node_id, item.seq);
+    exists = vxc_address_get_registration(fsm, vxc_row_key_slice(&key), &old);
     is_visible = exists && !vxc_registration_is_marked(fsm, old.session, vxc_row_key_slice(&key));
     if (command->op == VXC_OP_REGISTRATION_REMOVE) {
         if (is_visible) {
-            vxc_address_remove(fsm, vxc_row_key_slice(&key), &old);
+            vxc_address_remove_registration(fsm, vxc_row_key_slice(&key), &old);
         }
         return 0;
     }
     size += vxc_registration_list_size(fsm, command->namespace_id, size);
-    size -= is_visible ? vxc_address_item_size(old.node_id, old.data) : 0;
+    size -= is_visible ? vxc_registration_encoded_size(old.node_id, old.data) : 0;
     rv = vxc_registration_check_limits(fsm, item.session,
                                        !is_visible || old.session != item.session, size, text);
     if (rv == 0 && !vxc_usage_fits(fsm, command->namespace_id,
-                                   vxc_address_item_cost(fsm, &item) -
-                                       (exists ? vxc_address_item_cost(fsm, &old) : 0))) {
+                                   vxc_address_registration_cost(fsm, &item) -
+                                       (exists ? vxc_address_registration_cost(fsm, &old) : 0))) {
         *text = vxc_text_namespace_bytes;
         rv = VXC_ELIMIT;
     }
     if (rv == 0) {
-        vxc_address_put(fsm, vxc_row_key_slice(&key), item, exists ? &old : NULL);
+        vxc_address_put_registration(fsm, vxc_row_key_slice(&key), item, exists ? &old : NULL);
     }
     return rv;
 }
@@ -122,13 +123,13 @@ static void apply_add_or_remove(struct vxc_fsm *fsm, const struct vxc_command *c
         vxc_format1_apply(fsm, command, result);
     } else if (rv == 0) {
         const struct vxc_address_edit *edit =
-            vxc_address_open(fsm, command->namespace_id, command->name);
+            vxc_address_edit_begin(fsm, command->namespace_id, command->name);
 
         rv = vxc_registration_check_collision(edit->hash_collision, &text);
         rv = rv != 0 ? rv : add_or_remove(fsm, command, &text);
         result->found = edit->changed;
         result->number = edit->count;
-        vxc_address_close(fsm);
+        vxc_address_edit_finish(fsm);
     }
     if (rv != 0) {
         vxc_result_fail(result, rv, text);
@@ -147,32 +148,32 @@ void vxc_registration_apply(struct vxc_fsm *fsm, const struct vxc_command *comma
     }
 }
 
-void vxc_registration_disown(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key)
+void vxc_registration_remove_owned(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key)
 {
-    struct vxc_address_item item;
+    struct vxc_address_registration item;
 
     if (fsm->format == VXC_FORMAT_LISTS) {
-        vxc_format1_disown(fsm, session, key);
+        vxc_format1_remove_session_from_address(fsm, session, key);
         return;
     }
-    (void)vxc_address_open_row(fsm, key);
-    if (!vxc_address_get(fsm, key, &item) || item.session != session) {
+    (void)vxc_address_edit_begin_at_row(fsm, key);
+    if (!vxc_address_get_registration(fsm, key, &item) || item.session != session) {
         vxc_fsm_report_corruption(fsm, VXC_DB_REGISTRATIONS,
                                   "a session lists a missing registration");
         return;
     }
-    vxc_address_remove(fsm, key, &item);
+    vxc_address_remove_registration(fsm, key, &item);
 }
 
-void vxc_registration_disown_finish(struct vxc_fsm *fsm)
+void vxc_registration_finish_removals(struct vxc_fsm *fsm)
 {
-    vxc_address_close(fsm);
+    vxc_address_edit_finish(fsm);
 }
 
 /* ---- queries ---- */
 
-struct vxc_slice vxc_registration_view(struct vxc_fsm *fsm, uint64_t namespace_id,
-                                       struct vxc_slice name, struct vxc_buffer *out)
+struct vxc_slice vxc_registration_encode_list(struct vxc_fsm *fsm, uint64_t namespace_id,
+                                              struct vxc_slice name, struct vxc_buffer *out)
 {
     struct vxc_address address = {0};
 
@@ -201,15 +202,16 @@ struct vxc_slice vxc_registration_view(struct vxc_fsm *fsm, uint64_t namespace_i
 static void query_get(struct vxc_fsm *fsm, const struct vxc_command *query,
                       struct vxc_result *result)
 {
-    result->value = vxc_registration_view(fsm, query->namespace_id, query->name, &fsm->scratch);
+    result->value =
+        vxc_registration_encode_list(fsm, query->namespace_id, query->name, &fsm->scratch);
     result->number = vxc_load_u32(result->value.data) / 2;
     result->found = result->number != 0;
 }
 
 /* A cursor is the address part of a header key. Cursors from before the migration, which hold the
  * address as in format 1 keys, are also accepted. */
-bool vxc_registration_list_start(const struct vxc_command *query, struct vxc_row_key *prefix,
-                                 struct vxc_row_key *from)
+bool vxc_registration_list_scan_start(const struct vxc_command *query, struct vxc_row_key *prefix,
+                                      struct vxc_row_key *from)
 {
     const struct vxc_slice cursor = query->key;
     struct vxc_slice tail;
@@ -226,10 +228,10 @@ bool vxc_registration_list_start(const struct vxc_command *query, struct vxc_row
     tail = vxc_slice(cursor.data + 1, cursor.size - 1);
     memcpy(from->data + VXC_ADDRESS_PREFIX_SIZE, tail.data, tail.size);
     from->size = (uint16_t)(VXC_ADDRESS_PREFIX_SIZE + tail.size);
-    if (vxc_address_key_of(vxc_row_key_slice(from)).size != from->size) {
+    if (vxc_address_header_key_of_row(vxc_row_key_slice(from)).size != from->size) {
         vxc_address_key(from, query->namespace_id, tail);
     }
-    vxc_address_key_skip(from);
+    vxc_address_key_advance_past_rows(from);
     return true;
 }
 
@@ -238,21 +240,22 @@ static void query_list(struct vxc_fsm *fsm, const struct vxc_command *query,
 {
     struct vxc_address address = {0};
     struct vxc_buffer list = {0};
-    struct vxc_skip_start start = {0};
+    struct vxc_scan_start start = {0};
     struct vxc_row_key prefix;
     struct vxc_table_scan *scan;
     struct vxc_page page;
     bool more = false;
 
-    if (!vxc_registration_list_start(query, &prefix, &start.key)) {
+    if (!vxc_registration_list_scan_start(query, &prefix, &start.key)) {
         vxc_result_fail(result, VXC_EINVAL, VXC_TEXT_CURSOR);
         return;
     }
-    const struct vxc_skip *skip = vxc_skips_find(fsm->skips, &start);
+    const struct vxc_skip_range *skip = vxc_skip_cache_find(fsm->skip_cache, &start);
 
     scan = vxc_table_scan_open(fsm->table, VXC_DB_REGISTRATIONS, vxc_row_key_slice(&prefix),
-                               skip != NULL ? vxc_address_key_of(vxc_row_key_slice(&skip->end))
-                                            : vxc_row_key_slice(&start.key),
+                               skip != NULL
+                                   ? vxc_address_header_key_of_row(vxc_row_key_slice(&skip->end))
+                                   : vxc_row_key_slice(&start.key),
                                false);
     vxc_page_begin(fsm, &page, query->b);
     while (!more && vxc_address_read(fsm, scan, &address, &list)) {
@@ -295,7 +298,7 @@ static void describe_address(const struct vxc_address *address, struct vxc_json 
     vxc_json_bytes(json, "address", address->name);
     vxc_json_array_open(json, "registrations");
     for (size_t i = 0; i < address->count; i++) {
-        const struct vxc_address_item *item = &address->items[i];
+        const struct vxc_address_registration *item = &address->items[i];
         vxc_json_item_open(json);
         vxc_json_bytes(json, "node", item->node_id);
         vxc_json_u64(json, "seq", item->seq);
@@ -313,7 +316,7 @@ int vxc_registration_describe_row(struct vxc_slice key, struct vxc_slice body,
     int rv = VXC_ECORRUPT;
 
     if (key.size > VXC_ADDRESS_PREFIX_SIZE && key.data[0] == VXC_ADDRESS_TAG) {
-        rv = vxc_address_collect(rows, key, body);
+        rv = vxc_address_collect_row(rows, key, body);
         if (rv == VXC_ENOTFOUND) {
             return rv;
         }

@@ -5,10 +5,10 @@
 #include "fsm/registry/address.h"
 
 /* The registrations that a resync requests, sorted by (name, node id, seq), without duplicates. */
-struct vxc_resync_set {
+struct vxc_wanted_registrations {
     uint64_t namespace_id;
     uint64_t session;
-    struct vxc_resync_item {
+    struct vxc_wanted_registration {
         struct vxc_slice name;
         struct vxc_slice node_id;
         uint64_t seq;
@@ -31,8 +31,8 @@ void vxc_registration_resync(struct vxc_fsm *fsm, const struct vxc_command *comm
                              struct vxc_result *result);
 
 /* The current list of an address as pairs (node id, seq + data), written to `out`. */
-struct vxc_slice vxc_registration_view(struct vxc_fsm *fsm, uint64_t namespace_id,
-                                       struct vxc_slice name, struct vxc_buffer *out);
+struct vxc_slice vxc_registration_encode_list(struct vxc_fsm *fsm, uint64_t namespace_id,
+                                              struct vxc_slice name, struct vxc_buffer *out);
 
 /* The encoded list size of the address being edited, before any change to it. Marked registrations
  * are excluded if `growth` more bytes would otherwise not fit. */

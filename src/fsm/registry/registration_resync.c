@@ -14,7 +14,7 @@
 
 #include <stdlib.h>
 
-enum phase {
+enum resync_phase {
     PARSE, /* parses the request into a heap */
     SORT,
     CHECK,        /* dry run on each wanted address */
@@ -31,10 +31,10 @@ struct resync {
     struct vxc_buffer request; /* `wanted` points into this */
     struct vxc_slice unparsed;
     size_t declared_count; /* number of adds in the request */
-    struct vxc_resync_set wanted;
-    enum phase phase;
+    struct vxc_wanted_registrations wanted;
+    enum resync_phase phase;
     size_t next; /* index in wanted.adds; while sorting, the heap size */
-    struct vxc_owned_cursor owned;
+    struct vxc_owned_item_cursor owned;
     uint64_t view_size; /* resulting list size of the address being checked */
     int64_t growth;     /* growth of the namespace's usage, so far */
     bool uses_mark;
@@ -43,10 +43,10 @@ struct resync {
     const char *text;
 };
 
-static int compare_adds(const void *a, const void *b)
+static int compare_wanted_registrations(const void *a, const void *b)
 {
-    const struct vxc_resync_item *left = a;
-    const struct vxc_resync_item *right = b;
+    const struct vxc_wanted_registration *left = a;
+    const struct vxc_wanted_registration *right = b;
     int order = vxc_slice_compare(left->name, right->name);
 
     if (order == 0) {
@@ -60,8 +60,8 @@ static int compare_adds(const void *a, const void *b)
 
 static int compare_names(const void *a, const void *b)
 {
-    return vxc_slice_compare(((const struct vxc_resync_item *)a)->name,
-                             ((const struct vxc_resync_item *)b)->name);
+    return vxc_slice_compare(((const struct vxc_wanted_registration *)a)->name,
+                             ((const struct vxc_wanted_registration *)b)->name);
 }
 
 static void fail(struct resync *r, int code, const char *text)
@@ -72,23 +72,26 @@ static void fail(struct resync *r, int code, const char *text)
 
 /* ---- reading the request: heapsort, because it can stop after each element ---- */
 
-static void heap_push(struct vxc_resync_item *heap, size_t at, struct vxc_resync_item add)
+static void heap_push(struct vxc_wanted_registration *heap, size_t at,
+                      struct vxc_wanted_registration add)
 {
-    for (; at > 0 && compare_adds(&heap[(at - 1) / 2], &add) < 0; at = (at - 1) / 2) {
+    for (; at > 0 && compare_wanted_registrations(&heap[(at - 1) / 2], &add) < 0;
+         at = (at - 1) / 2) {
         heap[at] = heap[(at - 1) / 2];
     }
     heap[at] = add;
 }
 
 /* Moves the greatest element to heap[size - 1]. */
-static void heap_pop(struct vxc_resync_item *heap, size_t size)
+static void heap_pop(struct vxc_wanted_registration *heap, size_t size)
 {
-    const struct vxc_resync_item greatest = heap[0];
-    const struct vxc_resync_item last = heap[--size];
+    const struct vxc_wanted_registration greatest = heap[0];
+    const struct vxc_wanted_registration last = heap[--size];
     size_t at = 0;
 
     for (size_t child = 1; child < size; child = 2 * at + 1) {
-        child += child + 1 < size && compare_adds(&heap[child], &heap[child + 1]) < 0;
+        child +=
+            child + 1 < size && compare_wanted_registrations(&heap[child], &heap[child + 1]) < 0;
         heap[at] = heap[child];
         at = child;
     }
@@ -96,7 +99,7 @@ static void heap_pop(struct vxc_resync_item *heap, size_t size)
     heap[size] = greatest;
 }
 
-static void parse_one(struct resync *r)
+static void parse_next_registration(struct resync *r)
 {
     struct vxc_command add;
     struct vxc_slice item;
@@ -110,18 +113,18 @@ static void parse_one(struct resync *r)
     } else {
         r->code = vxc_registration_check_names(add.name, add.key, &r->text);
         heap_push(r->wanted.adds, r->wanted.count++,
-                  (struct vxc_resync_item){add.name, add.key, (uint64_t)add.a, add.value});
+                  (struct vxc_wanted_registration){add.name, add.key, (uint64_t)add.a, add.value});
     }
 }
 
-static void sort_one(struct vxc_fsm *fsm, struct resync *r)
+static void sort_next_registration(struct vxc_fsm *fsm, struct resync *r)
 {
-    struct vxc_resync_item *adds = r->wanted.adds;
+    struct vxc_wanted_registration *adds = r->wanted.adds;
 
     if (r->next > 0) {
         heap_pop(adds, r->next--);
         if (r->next + 1 < r->wanted.count &&
-            compare_adds(&adds[r->next], &adds[r->next + 1]) == 0) {
+            compare_wanted_registrations(&adds[r->next], &adds[r->next + 1]) == 0) {
             fail(r, VXC_EINVAL, "the resync contains a duplicate registration");
         }
     } else if (r->wanted.count > VXC_SESSION_REGISTRATIONS_MAX) {
@@ -134,107 +137,111 @@ static void sort_one(struct vxc_fsm *fsm, struct resync *r)
             vxc_session_owned_count(fsm, r->wanted.session, VXC_OWNED_REGISTRATION);
 
         r->uses_mark =
-            owned > r->wanted.count && !vxc_removal_try_charge(fsm, owned - r->wanted.count);
+            owned > r->wanted.count && !vxc_try_charge_removal_budget(fsm, owned - r->wanted.count);
         r->phase = CHECK;
     }
 }
 
 /* ---- wanted addresses: CHECK computes the size that APPLY produces ---- */
 
-static void close_address(struct vxc_fsm *fsm, struct resync *r)
+static void finish_address_edit(struct vxc_fsm *fsm, struct resync *r)
 {
     r->changed = r->changed || fsm->address->changed;
-    vxc_address_close(fsm);
+    vxc_address_edit_finish(fsm);
 }
 
-static size_t visible_size(struct vxc_fsm *fsm, struct vxc_slice key,
-                           const struct vxc_address_item *item)
+static size_t encoded_size_unless_marked(struct vxc_fsm *fsm, struct vxc_slice key,
+                                         const struct vxc_address_registration *item)
 {
     return vxc_registration_is_marked(fsm, item->session, key)
                ? 0
-               : vxc_address_item_size(item->node_id, item->data);
+               : vxc_registration_encoded_size(item->node_id, item->data);
 }
 
 /* Removes a registration of the session at the address being edited, unless it is wanted. */
-static void remove_unwanted(struct vxc_fsm *fsm, struct resync *r, struct vxc_slice key)
+static void remove_unwanted_registration(struct vxc_fsm *fsm, struct resync *r,
+                                         struct vxc_slice key)
 {
-    struct vxc_address_item item;
-    struct vxc_resync_item add = {.name = vxc_buffer_slice(&fsm->address->name)};
+    struct vxc_address_registration item;
+    struct vxc_wanted_registration add = {.name = vxc_buffer_slice(&fsm->address->name)};
 
-    if (!vxc_address_get(fsm, key, &item)) {
+    if (!vxc_address_get_registration(fsm, key, &item)) {
         vxc_fsm_report_corruption(fsm, VXC_DB_REGISTRATIONS,
                                   "a session lists a missing registration");
         return;
     }
     add.node_id = item.node_id;
     add.seq = item.seq;
-    if (bsearch(&add, r->wanted.adds, r->wanted.count, sizeof add, compare_adds) != NULL) {
+    if (bsearch(&add, r->wanted.adds, r->wanted.count, sizeof add, compare_wanted_registrations) !=
+        NULL) {
         return;
     }
     if (r->phase == CHECK) {
-        r->view_size -= visible_size(fsm, key, &item);
-        r->growth -= vxc_address_item_cost(fsm, &item);
+        r->view_size -= encoded_size_unless_marked(fsm, key, &item);
+        r->growth -= vxc_address_registration_cost(fsm, &item);
     } else {
-        vxc_address_remove(fsm, key, &item);
+        vxc_address_remove_registration(fsm, key, &item);
     }
 }
 
-static void put_wanted(struct vxc_fsm *fsm, struct resync *r, const struct vxc_resync_item *add)
+static void put_wanted_registration(struct vxc_fsm *fsm, struct resync *r,
+                                    const struct vxc_wanted_registration *add)
 {
-    const struct vxc_address_item item = {
+    const struct vxc_address_registration item = {
         .session = r->wanted.session, .seq = add->seq, .node_id = add->node_id, .data = add->data};
-    struct vxc_address_item old;
+    struct vxc_address_registration old;
     struct vxc_row_key key;
     bool exists;
 
-    vxc_address_item_key(fsm, &key, add->node_id, add->seq);
-    exists = vxc_address_get(fsm, vxc_row_key_slice(&key), &old);
+    vxc_address_registration_key(fsm, &key, add->node_id, add->seq);
+    exists = vxc_address_get_registration(fsm, vxc_row_key_slice(&key), &old);
     if (r->phase == CHECK) {
-        r->view_size += vxc_address_item_size(add->node_id, add->data);
-        r->view_size -= exists ? visible_size(fsm, vxc_row_key_slice(&key), &old) : 0;
-        r->growth +=
-            vxc_address_item_cost(fsm, &item) - (exists ? vxc_address_item_cost(fsm, &old) : 0);
+        r->view_size += vxc_registration_encoded_size(add->node_id, add->data);
+        r->view_size -= exists ? encoded_size_unless_marked(fsm, vxc_row_key_slice(&key), &old) : 0;
+        r->growth += vxc_address_registration_cost(fsm, &item) -
+                     (exists ? vxc_address_registration_cost(fsm, &old) : 0);
     } else {
-        vxc_address_put(fsm, vxc_row_key_slice(&key), item, exists ? &old : NULL);
+        vxc_address_put_registration(fsm, vxc_row_key_slice(&key), item, exists ? &old : NULL);
     }
 }
 
-static void open_wanted(struct vxc_fsm *fsm, struct resync *r, struct vxc_slice name)
+static void begin_wanted_address(struct vxc_fsm *fsm, struct resync *r, struct vxc_slice name)
 {
-    const struct vxc_address_edit *edit = vxc_address_open(fsm, r->wanted.namespace_id, name);
+    const struct vxc_address_edit *edit = vxc_address_edit_begin(fsm, r->wanted.namespace_id, name);
 
     r->code = vxc_registration_check_collision(edit->hash_collision, &r->text);
     r->view_size = r->phase == CHECK
                        ? vxc_registration_list_size(fsm, r->wanted.namespace_id, r->request.size)
                        : 0;
-    vxc_owned_open(&r->owned, r->wanted.session, VXC_OWNED_REGISTRATION,
-                   vxc_row_key_slice(&edit->key));
+    vxc_owned_item_cursor_open(&r->owned, r->wanted.session, VXC_OWNED_REGISTRATION,
+                               vxc_row_key_slice(&edit->key));
     /* A new address needs no scan, nor does one whose unwanted registrations are marked. */
     r->owned.more = edit->count > 0 && (r->phase == CHECK || !r->uses_mark);
 }
 
-static void visit_wanted(struct vxc_fsm *fsm, struct resync *r)
+static void process_wanted_address_step(struct vxc_fsm *fsm, struct resync *r)
 {
-    const struct vxc_resync_item *adds = r->wanted.adds;
+    const struct vxc_wanted_registration *adds = r->wanted.adds;
     struct vxc_slice key;
 
     if (r->next == r->wanted.count) {
         r->next = 0;
         r->phase = r->phase == CHECK ? CHECK_USAGE : DONE;
-        vxc_owned_open(&r->owned, r->wanted.session, VXC_OWNED_REGISTRATION, vxc_slice(NULL, 0));
+        vxc_owned_item_cursor_open(&r->owned, r->wanted.session, VXC_OWNED_REGISTRATION,
+                                   vxc_slice(NULL, 0));
     } else if (fsm->address->key.size == 0) {
-        open_wanted(fsm, r, adds[r->next].name);
-    } else if (vxc_owned_next(fsm, &r->owned, &key)) {
-        remove_unwanted(fsm, r, key);
+        begin_wanted_address(fsm, r, adds[r->next].name);
+    } else if (vxc_owned_item_cursor_next(fsm, &r->owned, &key)) {
+        remove_unwanted_registration(fsm, r, key);
     } else {
-        put_wanted(fsm, r, &adds[r->next++]);
+        put_wanted_registration(fsm, r, &adds[r->next++]);
         if (r->next < r->wanted.count && compare_names(&adds[r->next - 1], &adds[r->next]) == 0) {
             return;
         }
-        if (r->view_size > VXC_ADDRESS_VIEW_SIZE_MAX) {
+        if (r->view_size > VXC_ADDRESS_LIST_SIZE_MAX) {
             fail(r, VXC_ELIMIT, "the registrations of an address would exceed the limit of 4 MiB");
         }
-        close_address(fsm, r);
+        finish_address_edit(fsm, r);
     }
 }
 
@@ -247,10 +254,11 @@ static bool is_in_namespace(const struct resync *r, struct vxc_slice key)
 
 /* Begins editing the address of the session's registration `key`. True if the resync wants no
  * registration there. */
-static bool is_surplus(struct vxc_fsm *fsm, const struct resync *r, struct vxc_slice key)
+static bool is_at_unwanted_address(struct vxc_fsm *fsm, const struct resync *r,
+                                   struct vxc_slice key)
 {
-    const struct vxc_resync_item add = {
-        .name = vxc_buffer_slice(&vxc_address_open_row(fsm, key)->name)};
+    const struct vxc_wanted_registration add = {
+        .name = vxc_buffer_slice(&vxc_address_edit_begin_at_row(fsm, key)->name)};
 
     return !is_in_namespace(r, key) ||
            bsearch(&add, r->wanted.adds, r->wanted.count, sizeof add, compare_names) == NULL;
@@ -258,38 +266,39 @@ static bool is_surplus(struct vxc_fsm *fsm, const struct resync *r, struct vxc_s
 
 static void check_usage(struct vxc_fsm *fsm, struct resync *r)
 {
-    struct vxc_address_item item;
+    struct vxc_address_registration item;
     struct vxc_slice key;
 
     if (vxc_usage_fits(fsm, r->wanted.namespace_id, r->growth)) {
-        vxc_address_close(fsm);
-        vxc_owned_open(&r->owned, r->wanted.session, VXC_OWNED_REGISTRATION, vxc_slice(NULL, 0));
+        vxc_address_edit_finish(fsm);
+        vxc_owned_item_cursor_open(&r->owned, r->wanted.session, VXC_OWNED_REGISTRATION,
+                                   vxc_slice(NULL, 0));
         r->phase = DROP_SURPLUS;
-    } else if (!vxc_owned_next(fsm, &r->owned, &key)) {
+    } else if (!vxc_owned_item_cursor_next(fsm, &r->owned, &key)) {
         fail(r, VXC_ELIMIT, vxc_text_namespace_bytes);
-    } else if (is_in_namespace(r, key) && is_surplus(fsm, r, key) &&
-               vxc_address_get(fsm, key, &item)) {
-        r->growth -= vxc_address_item_cost(fsm, &item);
+    } else if (is_in_namespace(r, key) && is_at_unwanted_address(fsm, r, key) &&
+               vxc_address_get_registration(fsm, key, &item)) {
+        r->growth -= vxc_address_registration_cost(fsm, &item);
     }
 }
 
-static void drop_surplus(struct vxc_fsm *fsm, struct resync *r)
+static void leave_unwanted_addresses_step(struct vxc_fsm *fsm, struct resync *r)
 {
     struct vxc_slice key;
 
     if (r->uses_mark) {
         r->changed = vxc_session_registration_count(fsm, r->wanted.session) > 0;
-        vxc_registrations_mark(fsm, r->wanted.session, 0);
+        vxc_registrations_mark_for_removal(fsm, r->wanted.session, 0);
         /* speed up background removal, or repeated resyncs could outrun it */
         fsm->reclaim.added += r->wanted.count;
     }
-    if (r->uses_mark || !vxc_owned_next(fsm, &r->owned, &key)) {
-        close_address(fsm, r);
+    if (r->uses_mark || !vxc_owned_item_cursor_next(fsm, &r->owned, &key)) {
+        finish_address_edit(fsm, r);
         r->phase = APPLY;
         return;
     }
-    if (is_surplus(fsm, r, key)) {
-        vxc_registration_disown(fsm, r->wanted.session, key);
+    if (is_at_unwanted_address(fsm, r, key)) {
+        vxc_registration_remove_owned(fsm, r->wanted.session, key);
         r->changed = true;
     }
 }
@@ -303,20 +312,20 @@ static bool resync_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_r
     fsm->extra_work += COMPARISON_WORK;
     switch (r->phase) {
     case PARSE:
-        parse_one(r);
+        parse_next_registration(r);
         break;
     case SORT:
-        sort_one(fsm, r);
+        sort_next_registration(fsm, r);
         break;
     case CHECK:
     case APPLY:
-        visit_wanted(fsm, r);
+        process_wanted_address_step(fsm, r);
         break;
     case CHECK_USAGE:
         check_usage(fsm, r);
         break;
     case DROP_SURPLUS:
-        drop_surplus(fsm, r);
+        leave_unwanted_addresses_step(fsm, r);
         break;
     case DONE:
         if (vxc_session_registration_count(fsm, r->wanted.session) != r->wanted.count) {
@@ -328,7 +337,7 @@ static bool resync_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_r
         return true;
     }
     if (r->code != 0) {
-        vxc_address_close(fsm);
+        vxc_address_edit_finish(fsm);
         vxc_result_fail(result, r->code, r->text);
     }
     return r->code != 0;
@@ -338,7 +347,7 @@ static void resync_free(struct vxc_task *task)
 {
     struct resync *r = (struct resync *)task;
 
-    vxc_owned_deinit(&r->owned);
+    vxc_owned_item_cursor_deinit(&r->owned);
     vxc_buffer_free(&r->request);
     vxc_free(r->wanted.adds);
     vxc_free(r);
@@ -361,8 +370,9 @@ void vxc_registration_resync(struct vxc_fsm *fsm, const struct vxc_command *comm
     vxc_must(vxc_buffer_append(&r->request, rest.data, rest.size));
     r->unparsed = vxc_buffer_slice(&r->request);
     r->declared_count = count;
-    r->wanted = (struct vxc_resync_set){.namespace_id = command->namespace_id,
-                                        .session = command->session,
-                                        .adds = vxc_must_calloc(count, sizeof *r->wanted.adds)};
+    r->wanted =
+        (struct vxc_wanted_registrations){.namespace_id = command->namespace_id,
+                                          .session = command->session,
+                                          .adds = vxc_must_calloc(count, sizeof *r->wanted.adds)};
     vxc_task_run(fsm, &r->task, result);
 }

@@ -40,13 +40,13 @@ static bool open_next_list(struct vxc_fsm *fsm, struct upgrade *upgrade)
         list->count = upgrade->next = 0;
         vxc_address_load_row(fsm, list);
         vxc_table_del(fsm->table, VXC_DB_REGISTRATIONS, vxc_row_key_slice(&list->key));
-        vxc_address_open(fsm, list->namespace_id, list->name)->watched = false;
+        vxc_address_edit_begin(fsm, list->namespace_id, list->name)->watched = false;
     }
     return found;
 }
 
 static void convert_registration(struct vxc_fsm *fsm, struct vxc_slice list_key,
-                                 const struct vxc_address_item *item)
+                                 const struct vxc_address_registration *item)
 {
     struct vxc_row_key key;
 
@@ -55,11 +55,11 @@ static void convert_registration(struct vxc_fsm *fsm, struct vxc_slice list_key,
         return;
     }
     if (vxc_session_owns(fsm, item->session, VXC_OWNED_REGISTRATION, list_key)) {
-        vxc_session_disown(fsm, item->session, VXC_OWNED_REGISTRATION, list_key);
+        vxc_session_remove_owned_item(fsm, item->session, VXC_OWNED_REGISTRATION, list_key);
     }
     vxc_session_adjust_registration_count(fsm, item->session, -1);
-    vxc_address_item_key(fsm, &key, item->node_id, item->seq);
-    vxc_address_put(fsm, vxc_row_key_slice(&key), *item, NULL);
+    vxc_address_registration_key(fsm, &key, item->node_id, item->seq);
+    vxc_address_put_registration(fsm, vxc_row_key_slice(&key), *item, NULL);
 }
 
 static bool upgrade_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_result *result)
@@ -73,11 +73,11 @@ static bool upgrade_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_
         convert_registration(fsm, vxc_row_key_slice(&list->key), &list->items[upgrade->next++]);
         return false;
     }
-    vxc_address_close(fsm);
+    vxc_address_edit_finish(fsm);
     if (open_next_list(fsm, upgrade)) {
         return false;
     }
-    if (moves_deadlines && vxc_deadlines_migrate(fsm, &upgrade->waiter)) {
+    if (moves_deadlines && vxc_deadlines_migrate_next_waiter(fsm, &upgrade->waiter)) {
         return false;
     }
     const bool enables_marks =
@@ -85,12 +85,12 @@ static bool upgrade_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_
 
     fsm->format = upgrade->format;
     if (moves_deadlines) {
-        vxc_horizon_create(fsm);
+        vxc_expiry_horizon_create(fsm);
         vxc_deadlines_load(fsm);
     }
     if (enables_marks) {
         fsm->first_flagged_id = fsm->next_id;
-        vxc_deadlines_enable_marks(fsm);
+        vxc_deadlines_migrate_to_format_7(fsm);
     }
     fsm->meta_dirty = true;
     result->found = true;

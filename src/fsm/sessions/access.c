@@ -9,21 +9,21 @@
 /* History events searched per resume: about 1 ms, as many sessions resume in one turn. */
 enum { SEARCH_STEPS_MAX = 4096 };
 
-struct checker {
+struct permission_checker {
     void *data;
     bool (*allows)(void *data, const struct vxc_owned_item *);
 };
 
-static const char *forbidden_watch(struct vxc_fsm *fsm, struct vxc_session *session,
-                                   const struct checker *checker)
+static const char *find_forbidden_watch(struct vxc_fsm *fsm, struct vxc_session *session,
+                                        const struct permission_checker *checker)
 {
     for (const struct vxc_watch *watch = LIST_FIRST(&session->watches.list); watch != NULL;
          watch = LIST_NEXT(watch, of_session)) {
         const struct vxc_topic *topic = watch->topic;
-        const struct vxc_topic *object = vxc_topic_object(watch->topic);
+        const struct vxc_topic *object = vxc_topic_of_whole_object(watch->topic);
         struct vxc_owned_item item = {"a watch", VXC_LEVEL_READ, topic->namespace_id, {NULL, 0}};
 
-        if (!vxc_watch_has_stored_events(topic->kind)) {
+        if (!vxc_watch_kind_stores_events_as_rows(topic->kind)) {
             item.name = object->name;
         }
         fsm->extra_work++;
@@ -35,8 +35,8 @@ static const char *forbidden_watch(struct vxc_fsm *fsm, struct vxc_session *sess
 }
 
 /* Checks the lock or waiter with row key `key`. A missing row is allowed. */
-static bool allows_lock(struct vxc_fsm *fsm, enum vxc_owned_kind kind, struct vxc_slice key,
-                        const struct checker *checker, struct vxc_owned_item *item)
+static bool allows_lock(struct vxc_fsm *fsm, enum vxc_owned_item_kind kind, struct vxc_slice key,
+                        const struct permission_checker *checker, struct vxc_owned_item *item)
 {
     struct vxc_waiter waiter;
     struct vxc_slice body;
@@ -61,15 +61,16 @@ static bool allows_lock(struct vxc_fsm *fsm, enum vxc_owned_kind kind, struct vx
     return allowed;
 }
 
-static const char *forbidden_owned(struct vxc_fsm *fsm, uint64_t session, enum vxc_owned_kind kind,
-                                   const char *what, const struct checker *checker)
+static const char *find_forbidden_item_of_kind(struct vxc_fsm *fsm, uint64_t session,
+                                               enum vxc_owned_item_kind kind, const char *what,
+                                               const struct permission_checker *checker)
 {
-    struct vxc_owned_cursor cursor = {0};
+    struct vxc_owned_item_cursor cursor = {0};
     struct vxc_slice key;
     bool allowed = true;
 
-    vxc_owned_open(&cursor, session, kind, vxc_slice(NULL, 0));
-    while (allowed && vxc_owned_next(fsm, &cursor, &key)) {
+    vxc_owned_item_cursor_open(&cursor, session, kind, vxc_slice(NULL, 0));
+    while (allowed && vxc_owned_item_cursor_next(fsm, &cursor, &key)) {
         struct vxc_owned_item item = {.what = what, .level = VXC_LEVEL_WRITE};
 
         if (kind == VXC_OWNED_REGISTRATION) { /* keys of format 1 have no tag */
@@ -79,21 +80,22 @@ static const char *forbidden_owned(struct vxc_fsm *fsm, uint64_t session, enum v
             allowed = allows_lock(fsm, kind, key, checker, &item);
         }
     }
-    vxc_owned_deinit(&cursor);
+    vxc_owned_item_cursor_deinit(&cursor);
     return allowed ? NULL : what;
 }
 
-const char *vxc_session_find_forbidden(struct vxc_fsm *fsm, uint64_t id, void *data,
-                                       bool (*allows)(void *data, const struct vxc_owned_item *))
+const char *vxc_session_find_forbidden_item(struct vxc_fsm *fsm, uint64_t id, void *data,
+                                            bool (*allows)(void *data,
+                                                           const struct vxc_owned_item *))
 {
     static const struct {
-        enum vxc_owned_kind kind;
+        enum vxc_owned_item_kind kind;
         const char *what;
     } owned[] = {{VXC_OWNED_LOCK, "a lock"},
                  {VXC_OWNED_WAIT, "a lock request"},
                  {VXC_OWNED_REGISTRATION, "a registration"}};
-    const struct checker checker = {data, allows};
-    struct vxc_session *session = vxc_session_find_open(fsm, id);
+    const struct permission_checker checker = {data, allows};
+    struct vxc_session *session = vxc_session_find_unmarked(fsm, id);
     const char *what;
 
     if (session == NULL) {
@@ -107,10 +109,10 @@ const char *vxc_session_find_forbidden(struct vxc_fsm *fsm, uint64_t id, void *d
             return node.what;
         }
     }
-    what = forbidden_watch(fsm, session, &checker);
+    what = find_forbidden_watch(fsm, session, &checker);
     for (size_t i = 0; what == NULL && i < sizeof owned / sizeof owned[0]; i++) {
         if (session->owned[owned[i].kind] > 0) {
-            what = forbidden_owned(fsm, id, owned[i].kind, owned[i].what, &checker);
+            what = find_forbidden_item_of_kind(fsm, id, owned[i].kind, owned[i].what, &checker);
         }
     }
     return what;
@@ -118,7 +120,7 @@ const char *vxc_session_find_forbidden(struct vxc_fsm *fsm, uint64_t id, void *d
 
 bool vxc_session_may_have_events(struct vxc_fsm *fsm, uint64_t id, struct vxc_index_range range)
 {
-    struct vxc_session *session = vxc_session_find_open(fsm, id);
+    struct vxc_session *session = vxc_session_find_unmarked(fsm, id);
     struct vxc_watch_replay *replay;
     bool may_have = true;
 

@@ -14,8 +14,9 @@ struct vxc_owned_item {
 };
 
 /* Returns `what` of the first item that `allows` rejects; NULL if it accepts all. */
-const char *vxc_session_find_forbidden(struct vxc_fsm *fsm, uint64_t session, void *data,
-                                       bool (*allows)(void *data, const struct vxc_owned_item *));
+const char *vxc_session_find_forbidden_item(struct vxc_fsm *fsm, uint64_t session, void *data,
+                                            bool (*allows)(void *data,
+                                                           const struct vxc_owned_item *));
 
 /* The log indexes above `after`, up to and including `until`. */
 struct vxc_index_range {

@@ -26,7 +26,7 @@ struct vxc_session {
     bool is_marked; /* while ending: its items are removed in the background (marked_sessions.h) */
     bool expired;   /* while ending: expired rather than closed */
     uint8_t secret[VXC_SECRET_SIZE];
-    uint64_t owned[VXC_OWNED_KINDS + 1]; /* counts, indexed by enum vxc_owned_kind */
+    uint64_t owned[VXC_OWNED_KINDS + 1]; /* counts, indexed by enum vxc_owned_item_kind */
     uint64_t registrations;
     uint64_t notified_index;
     uint64_t withdrawn_index;
@@ -64,24 +64,25 @@ struct vxc_slice vxc_session_legacy_key(uint64_t namespace_id, struct vxc_slice 
 /* Adds a session to the indexes. Its id, names and legacy key must be set. */
 void vxc_session_attach(struct vxc_fsm *fsm, struct vxc_session *session);
 /* Removes a session from the counts, the limits and the legacy index. */
-void vxc_session_unlist(struct vxc_fsm *fsm, struct vxc_session *session);
-/* Removes and frees a session that owns nothing, after vxc_session_unlist(). */
+void vxc_session_remove_from_counts(struct vxc_fsm *fsm, struct vxc_session *session);
+/* Removes and frees a session that owns nothing, after vxc_session_remove_from_counts(). */
 void vxc_session_remove(struct vxc_fsm *fsm, struct vxc_session *session);
 
 /* ---- owned items (owned.c) ---- */
 
 uint64_t vxc_session_item_count(const struct vxc_session *session);
-void vxc_session_release_item(struct vxc_fsm *fsm, uint64_t session, enum vxc_owned_kind kind,
+void vxc_session_release_item(struct vxc_fsm *fsm, uint64_t session, enum vxc_owned_item_kind kind,
                               struct vxc_slice key);
-/* The row version (vxc_fsm_version) at which this registration was added; 0 if the session's
- * registrations had no mark then. */
-uint64_t vxc_session_owned_version(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key);
+/* The row version (vxc_fsm_current_row_version) at which this registration was added; 0 if the
+ * session's registrations had no mark then. */
+uint64_t vxc_session_registration_row_version(struct vxc_fsm *fsm, uint64_t session,
+                                              struct vxc_slice key);
 
 /* ---- rows (row.c) ---- */
 
 void vxc_session_row_key(struct vxc_row_key *key, uint8_t kind, uint64_t id);
 /* Builds the key of the 'o' row for the item with row key `key` (owned.c). */
-void vxc_session_owned_key(struct vxc_row_key *row, uint64_t session, enum vxc_owned_kind kind,
+void vxc_session_owned_key(struct vxc_row_key *row, uint64_t session, enum vxc_owned_item_kind kind,
                            struct vxc_slice key);
 void vxc_session_set_lease_dirty(struct vxc_fsm *fsm, struct vxc_session *session);
 void vxc_session_set_replies_dirty(struct vxc_fsm *fsm, struct vxc_session *session);

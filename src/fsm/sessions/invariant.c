@@ -140,8 +140,8 @@ static int peek_waiter(const struct vxc_fsm *fsm, struct vxc_slice key, struct v
 
 /* The session must have an ownership ('o') row for the item, or it would not release the item when
  * it ends. */
-static void check_owner(const struct vxc_fsm *fsm, uint64_t id, enum vxc_owned_kind kind,
-                        struct vxc_slice key)
+static void check_session_lists_item(const struct vxc_fsm *fsm, uint64_t id,
+                                     enum vxc_owned_item_kind kind, struct vxc_slice key)
 {
     const struct vxc_session *owner = vxc_session_lookup(fsm->sessions, id);
     struct vxc_row_key row;
@@ -160,8 +160,9 @@ static bool is_same_waiter(struct vxc_waiter_ref a, struct vxc_waiter_ref b)
 }
 
 /* Checks that the waiter `ref` exists and directly follows `before` (zero for the first waiter). */
-static void check_follows(const struct vxc_fsm *fsm, uint64_t lock_id, struct vxc_waiter_ref ref,
-                          struct vxc_waiter_ref before, uint64_t order_min)
+static void check_waiter_follows(const struct vxc_fsm *fsm, uint64_t lock_id,
+                                 struct vxc_waiter_ref ref, struct vxc_waiter_ref before,
+                                 uint64_t order_min)
 {
     struct vxc_waiter waiter;
     struct vxc_row_key key;
@@ -190,9 +191,9 @@ static void check_lock(const struct vxc_fsm *fsm, struct vxc_slice key)
         return;
     }
     vxc_check(lock.token < fsm->next_token); /* the next holder gets a higher fencing token */
-    check_owner(fsm, lock.holder, VXC_OWNED_LOCK, key);
+    check_session_lists_item(fsm, lock.holder, VXC_OWNED_LOCK, key);
     if (lock.waiter_count > 0) {
-        check_follows(fsm, lock.id, lock.first, (struct vxc_waiter_ref){0}, 0);
+        check_waiter_follows(fsm, lock.id, lock.first, (struct vxc_waiter_ref){0}, 0);
     }
 }
 
@@ -205,9 +206,9 @@ static void check_waiter(const struct vxc_fsm *fsm, struct vxc_slice key)
     if (peek_waiter(fsm, key, &waiter) != 0) {
         return;
     }
-    check_owner(fsm, waiter.ref.session, VXC_OWNED_WAIT, key);
+    check_session_lists_item(fsm, waiter.ref.session, VXC_OWNED_WAIT, key);
     if (waiter.next.session != 0) {
-        check_follows(fsm, waiter.lock_id, waiter.next, waiter.ref, waiter.order + 1);
+        check_waiter_follows(fsm, waiter.lock_id, waiter.next, waiter.ref, waiter.order + 1);
     }
     rv = peek_lock(fsm, vxc_row_key_slice(&waiter.lock_key), &lock);
     vxc_check(rv != VXC_ENOTFOUND);
@@ -219,8 +220,9 @@ static void check_waiter(const struct vxc_fsm *fsm, struct vxc_slice key)
     }
 }
 
-/* The reverse of check_owner(): a session lists exactly the locks and waiters that name it. */
-static void check_owned(const struct vxc_fsm *fsm, struct vxc_slice key)
+/* The reverse of check_session_lists_item(): a session lists exactly the locks and waiters that
+ * name it. */
+static void check_listed_item_names_session(const struct vxc_fsm *fsm, struct vxc_slice key)
 {
     const uint64_t id = vxc_load_be64(key.data + 1);
     const uint8_t kind = key.data[VXC_OWNED_HEAD_SIZE - 1];
@@ -241,14 +243,14 @@ static void check_owned(const struct vxc_fsm *fsm, struct vxc_slice key)
     }
 }
 
-static void check_change(const void *data, enum vxc_database db, struct vxc_slice key)
+static void check_modified_row(const void *data, enum vxc_database db, struct vxc_slice key)
 {
     if (db == VXC_DB_LOCKS && key.data[0] == 'l') {
         check_lock(data, key);
     } else if (db == VXC_DB_LOCKS && key.data[0] == 'w') {
         check_waiter(data, key);
     } else if (db == VXC_DB_SESSIONS && key.data[0] == 'o') {
-        check_owned(data, key);
+        check_listed_item_names_session(data, key);
     }
 }
 
@@ -266,12 +268,12 @@ void vxc_sessions_invariant(const struct vxc_fsm *fsm, uint64_t step)
     vxc_check(fsm->stats.locks_held > 0 || fsm->stats.locks_waiting == 0 ||
               vxc_marks_exist(fsm, VXC_MARK_SESSIONS));
     vxc_check(fsm->time_ms <= fsm->stamp_ms); /* nothing expires early */
-    if (vxc_scan_is_due(step, SESSION_ITEMS * (uint64_t)HASH_CNT(by_id, set->by_id) +
-                                  fsm->stats.watches)) {
+    if (vxc_invariant_scan_is_due(step, SESSION_ITEMS * (uint64_t)HASH_CNT(by_id, set->by_id) +
+                                            fsm->stats.watches)) {
         check_sessions(fsm);
     }
     vxc_table_stats(fsm->table, &table);
-    if (vxc_scan_is_due(step, table.dirty_rows + table.frozen_rows)) {
-        vxc_table_each_change(fsm->table, fsm, check_change);
+    if (vxc_invariant_scan_is_due(step, table.dirty_rows + table.frozen_rows)) {
+        vxc_table_each_change(fsm->table, fsm, check_modified_row);
     }
 }

@@ -9,7 +9,7 @@
 
 enum { ALL_SESSIONS = 0 };
 
-static struct vxc_slice subject_of(uint64_t session, uint8_t bytes[8])
+static struct vxc_slice session_mark_subject(uint64_t session, uint8_t bytes[8])
 {
     vxc_store_be64(bytes, session);
     return vxc_slice(bytes, 8);
@@ -18,8 +18,9 @@ static struct vxc_slice subject_of(uint64_t session, uint8_t bytes[8])
 /* ---- sessions ---- */
 
 /* The first session that the mark covers, or the next one after `session`. */
-static struct vxc_session *next_covered(const struct vxc_fsm *fsm, const struct vxc_mark *mark,
-                                        const struct vxc_session *session)
+static struct vxc_session *next_session_covered_by_mark(const struct vxc_fsm *fsm,
+                                                        const struct vxc_mark *mark,
+                                                        const struct vxc_session *session)
 {
     const uint64_t id = vxc_load_be64(mark->subject.data);
     struct vxc_session *next = session == NULL ? fsm->sessions->by_id : session->by_id.next;
@@ -33,7 +34,7 @@ static struct vxc_session *next_covered(const struct vxc_fsm *fsm, const struct 
 static void hide_session(struct vxc_fsm *fsm, struct vxc_session *session,
                          const struct vxc_mark *mark)
 {
-    vxc_session_unlist(fsm, session);
+    vxc_session_remove_from_counts(fsm, session);
     session->ending = session->is_marked = true;
     session->expired = (mark->flags & VXC_MARK_EXPIRED) != 0;
     vxc_watches_mute(fsm, &session->watches);
@@ -48,7 +49,8 @@ void vxc_sessions_load_marks(struct vxc_fsm *fsm)
                 (vxc_load_be64(mark->subject.data) == ALL_SESSIONS) != covers_all) {
                 continue;
             }
-            for (struct vxc_session *s = NULL; (s = next_covered(fsm, mark, s)) != NULL;) {
+            for (struct vxc_session *s = NULL;
+                 (s = next_session_covered_by_mark(fsm, mark, s)) != NULL;) {
                 if (!s->is_marked) {
                     hide_session(fsm, s, mark);
                 }
@@ -57,16 +59,16 @@ void vxc_sessions_load_marks(struct vxc_fsm *fsm)
     }
 }
 
-void vxc_sessions_mark(struct vxc_fsm *fsm, uint64_t id, enum vxc_event_type type)
+void vxc_sessions_mark_for_removal(struct vxc_fsm *fsm, uint64_t id, enum vxc_event_type type)
 {
     const struct vxc_session *one = vxc_session_lookup(fsm->sessions, id);
     uint8_t subject[8];
-    struct vxc_mark *mark = vxc_mark_add(fsm, VXC_MARK_SESSIONS, subject_of(id, subject),
+    struct vxc_mark *mark = vxc_mark_add(fsm, VXC_MARK_SESSIONS, session_mark_subject(id, subject),
                                          one != NULL ? one->namespace_id : VXC_MARK_ALL_NAMESPACES);
 
     mark->flags = type == VXC_EVENT_SESSION_EXPIRED ? VXC_MARK_EXPIRED : 0;
     fsm->address->version++;
-    for (struct vxc_session *s = NULL; (s = next_covered(fsm, mark, s)) != NULL;) {
+    for (struct vxc_session *s = NULL; (s = next_session_covered_by_mark(fsm, mark, s)) != NULL;) {
         struct vxc_subscriber *subscriber = s->watches.subscriber;
 
         if (!s->is_marked) {
@@ -108,20 +110,20 @@ static bool release_batch(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t s
             vxc_slice(row->data + VXC_OWNED_HEAD_SIZE, row->size - (size_t)VXC_OWNED_HEAD_SIZE);
 
         if (kind != VXC_OWNED_REGISTRATION) {
-            vxc_registration_disown_finish(fsm);
+            vxc_registration_finish_removals(fsm);
         }
         if (kind != VXC_OWNED_REGISTRATION || vxc_registration_is_marked(fsm, session, key)) {
             vxc_session_release_item(fsm, session, kind, key);
         }
     }
-    vxc_registration_disown_finish(fsm);
+    vxc_registration_finish_removals(fsm);
     *items += batch.count;
     return is_last;
 }
 
 bool vxc_sessions_reclaim(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t *items)
 {
-    struct vxc_session *session = next_covered(fsm, mark, NULL);
+    struct vxc_session *session = next_session_covered_by_mark(fsm, mark, NULL);
 
     if (session == NULL) {
         return true;
@@ -132,7 +134,7 @@ bool vxc_sessions_reclaim(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t *
     }
     mark->rows -= vxc_min_u64(mark->rows, *items);
     vxc_mark_changed(fsm, mark);
-    return next_covered(fsm, mark, NULL) == NULL;
+    return next_session_covered_by_mark(fsm, mark, NULL) == NULL;
 }
 
 /* ---- registrations ---- */
@@ -141,15 +143,15 @@ struct vxc_mark *vxc_registrations_find_mark(const struct vxc_fsm *fsm, uint64_t
 {
     uint8_t subject[8];
 
-    return vxc_mark_find(fsm, VXC_MARK_REGISTRATIONS, subject_of(session, subject));
+    return vxc_mark_find(fsm, VXC_MARK_REGISTRATIONS, session_mark_subject(session, subject));
 }
 
-void vxc_registrations_mark(struct vxc_fsm *fsm, uint64_t id, uint8_t flags)
+void vxc_registrations_mark_for_removal(struct vxc_fsm *fsm, uint64_t id, uint8_t flags)
 {
     const struct vxc_session *session = vxc_session_find(fsm, id);
     uint8_t subject[8];
-    struct vxc_mark *mark =
-        vxc_mark_add(fsm, VXC_MARK_REGISTRATIONS, subject_of(id, subject), session->namespace_id);
+    struct vxc_mark *mark = vxc_mark_add(fsm, VXC_MARK_REGISTRATIONS,
+                                         session_mark_subject(id, subject), session->namespace_id);
 
     mark->rows = session->registrations;
     mark->flags |= flags;
@@ -164,7 +166,8 @@ bool vxc_registration_is_marked(struct vxc_fsm *fsm, uint64_t session, struct vx
     const struct vxc_mark *mark = vxc_registrations_find_mark(fsm, session);
 
     return vxc_session_is_marked(fsm, session) ||
-           (mark != NULL && vxc_session_owned_version(fsm, session, key) < mark->version);
+           (mark != NULL &&
+            vxc_session_registration_row_version(fsm, session, key) < mark->version);
 }
 
 bool vxc_registrations_reclaim(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t *items)
@@ -197,7 +200,7 @@ void vxc_node_remove_if_marked(struct vxc_fsm *fsm, uint64_t session)
 
     if (vxc_node_is_marked(fsm, session) &&
         vxc_session_owned_count(fsm, session, VXC_OWNED_NODE) > 0) {
-        vxc_node_registry_disown(fsm, session, vxc_slice(NULL, 0));
+        vxc_node_registry_remove_owned(fsm, session, vxc_slice(NULL, 0));
     }
     if (mark != NULL) {
         mark->flags &= (uint8_t)~VXC_MARK_NODE_ENTRY;

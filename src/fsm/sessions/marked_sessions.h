@@ -14,9 +14,9 @@
 void vxc_sessions_load_marks(struct vxc_fsm *fsm);
 
 /* Ends a session, or all if `id` is 0, with the event `type`. */
-void vxc_sessions_mark(struct vxc_fsm *fsm, uint64_t id, enum vxc_event_type type);
+void vxc_sessions_mark_for_removal(struct vxc_fsm *fsm, uint64_t id, enum vxc_event_type type);
 /* Marks a session's registrations for removal; with VXC_MARK_NODE_ENTRY also its node entry. */
-void vxc_registrations_mark(struct vxc_fsm *fsm, uint64_t session, uint8_t flags);
+void vxc_registrations_mark_for_removal(struct vxc_fsm *fsm, uint64_t session, uint8_t flags);
 
 /* If this is false, the functions below find nothing marked. */
 static inline bool vxc_sessions_have_marks(const struct vxc_fsm *fsm)

@@ -7,12 +7,12 @@
 
 enum { OWNED_BATCH_SIZE = 16 * 1024 }; /* bytes of keys that a cursor copies per scan */
 
-void vxc_session_owned_key(struct vxc_row_key *row, uint64_t session, enum vxc_owned_kind kind,
+void vxc_session_owned_key(struct vxc_row_key *row, uint64_t session, enum vxc_owned_item_kind kind,
                            struct vxc_slice key)
 {
     vxc_check(key.size <= VXC_OWNED_KEY_SIZE_MAX);
     vxc_session_row_key(row, 'o', session);
-    vxc_row_key_u8(row, (uint8_t)kind);
+    vxc_row_key_append_u8(row, (uint8_t)kind);
     if (key.size != 0) {
         memcpy(row->data + row->size, key.data, key.size);
         row->size = (uint16_t)(row->size + key.size);
@@ -20,7 +20,7 @@ void vxc_session_owned_key(struct vxc_row_key *row, uint64_t session, enum vxc_o
 }
 
 /* The counter in fsm->stats for this kind of item, or NULL. */
-static uint64_t *stat_of(struct vxc_fsm *fsm, enum vxc_owned_kind kind)
+static uint64_t *stats_counter_for_kind(struct vxc_fsm *fsm, enum vxc_owned_item_kind kind)
 {
     switch (kind) {
     case VXC_OWNED_LOCK:
@@ -37,10 +37,10 @@ static uint64_t *stat_of(struct vxc_fsm *fsm, enum vxc_owned_kind kind)
     }
 }
 
-static void count_owned(struct vxc_fsm *fsm, struct vxc_session *session, enum vxc_owned_kind kind,
-                        uint64_t change)
+static void count_owned(struct vxc_fsm *fsm, struct vxc_session *session,
+                        enum vxc_owned_item_kind kind, uint64_t change)
 {
-    uint64_t *stat = stat_of(fsm, kind);
+    uint64_t *stat = stats_counter_for_kind(fsm, kind);
 
     session->owned[kind] += change; /* wraps for a decrease */
     if (stat != NULL) {
@@ -50,15 +50,16 @@ static void count_owned(struct vxc_fsm *fsm, struct vxc_session *session, enum v
     vxc_session_set_lease_dirty(fsm, session);
 }
 
-static struct vxc_mark *find_mark(const struct vxc_fsm *fsm, uint64_t id, enum vxc_owned_kind kind)
+static struct vxc_mark *find_mark(const struct vxc_fsm *fsm, uint64_t id,
+                                  enum vxc_owned_item_kind kind)
 {
     return kind == VXC_OWNED_REGISTRATION && vxc_marks_exist(fsm, VXC_MARK_REGISTRATIONS)
                ? vxc_registrations_find_mark(fsm, id)
                : NULL;
 }
 
-void vxc_session_own(struct vxc_fsm *fsm, uint64_t id, enum vxc_owned_kind kind,
-                     struct vxc_slice key)
+void vxc_session_add_owned_item(struct vxc_fsm *fsm, uint64_t id, enum vxc_owned_item_kind kind,
+                                struct vxc_slice key)
 {
     struct vxc_session *session = vxc_session_find(fsm, id);
     const bool has_version = find_mark(fsm, id, kind) != NULL;
@@ -68,13 +69,14 @@ void vxc_session_own(struct vxc_fsm *fsm, uint64_t id, enum vxc_owned_kind kind,
     vxc_check(session != NULL);
     vxc_check(!session->ending);
     vxc_session_owned_key(&row, id, kind, key);
-    vxc_store_u64(version, vxc_fsm_version(fsm));
+    vxc_store_u64(version, vxc_fsm_current_row_version(fsm));
     vxc_table_put(fsm->table, VXC_DB_SESSIONS, vxc_row_key_slice(&row),
                   vxc_slice(version, has_version ? sizeof version : 0), vxc_slice(NULL, 0));
     count_owned(fsm, session, kind, 1);
 }
 
-uint64_t vxc_session_owned_version(struct vxc_fsm *fsm, uint64_t id, struct vxc_slice key)
+uint64_t vxc_session_registration_row_version(struct vxc_fsm *fsm, uint64_t id,
+                                              struct vxc_slice key)
 {
     struct vxc_row_key row;
     struct vxc_slice body;
@@ -86,8 +88,8 @@ uint64_t vxc_session_owned_version(struct vxc_fsm *fsm, uint64_t id, struct vxc_
                : 0;
 }
 
-void vxc_session_disown(struct vxc_fsm *fsm, uint64_t id, enum vxc_owned_kind kind,
-                        struct vxc_slice key)
+void vxc_session_remove_owned_item(struct vxc_fsm *fsm, uint64_t id, enum vxc_owned_item_kind kind,
+                                   struct vxc_slice key)
 {
     struct vxc_session *session = vxc_session_find(fsm, id);
     struct vxc_mark *mark = find_mark(fsm, id, kind);
@@ -95,7 +97,7 @@ void vxc_session_disown(struct vxc_fsm *fsm, uint64_t id, enum vxc_owned_kind ki
 
     vxc_check(session != NULL);
     vxc_check(session->owned[kind] > 0);
-    if (mark != NULL && vxc_session_owned_version(fsm, id, key) < mark->version) {
+    if (mark != NULL && vxc_session_registration_row_version(fsm, id, key) < mark->version) {
         mark->rows -= mark->rows > 0;
         vxc_mark_changed(fsm, mark);
     }
@@ -104,7 +106,7 @@ void vxc_session_disown(struct vxc_fsm *fsm, uint64_t id, enum vxc_owned_kind ki
     count_owned(fsm, session, kind, (uint64_t)-1);
 }
 
-bool vxc_session_owns(struct vxc_fsm *fsm, uint64_t id, enum vxc_owned_kind kind,
+bool vxc_session_owns(struct vxc_fsm *fsm, uint64_t id, enum vxc_owned_item_kind kind,
                       struct vxc_slice key)
 {
     struct vxc_row_key row;
@@ -114,7 +116,7 @@ bool vxc_session_owns(struct vxc_fsm *fsm, uint64_t id, enum vxc_owned_kind kind
     return vxc_table_get(fsm->table, VXC_DB_SESSIONS, vxc_row_key_slice(&row), &body) == 0;
 }
 
-uint64_t vxc_session_owned_count(struct vxc_fsm *fsm, uint64_t id, enum vxc_owned_kind kind)
+uint64_t vxc_session_owned_count(struct vxc_fsm *fsm, uint64_t id, enum vxc_owned_item_kind kind)
 {
     const struct vxc_session *session = vxc_session_find(fsm, id);
 
@@ -169,8 +171,8 @@ void vxc_session_set_node(struct vxc_fsm *fsm, struct vxc_session *session, uint
 
 /* ---- cursors ---- */
 
-void vxc_owned_open(struct vxc_owned_cursor *cursor, uint64_t session, enum vxc_owned_kind kind,
-                    struct vxc_slice prefix)
+void vxc_owned_item_cursor_open(struct vxc_owned_item_cursor *cursor, uint64_t session,
+                                enum vxc_owned_item_kind kind, struct vxc_slice prefix)
 {
     vxc_session_owned_key(&cursor->prefix, session, kind, prefix);
     cursor->last.size = 0;
@@ -179,7 +181,7 @@ void vxc_owned_open(struct vxc_owned_cursor *cursor, uint64_t session, enum vxc_
     cursor->more = true;
 }
 
-static void copy_batch(struct vxc_fsm *fsm, struct vxc_owned_cursor *cursor)
+static void copy_batch(struct vxc_fsm *fsm, struct vxc_owned_item_cursor *cursor)
 {
     struct vxc_table_scan *scan =
         vxc_table_scan_open(fsm->table, VXC_DB_SESSIONS, vxc_row_key_slice(&cursor->prefix),
@@ -201,7 +203,8 @@ static void copy_batch(struct vxc_fsm *fsm, struct vxc_owned_cursor *cursor)
     vxc_table_scan_close(scan);
 }
 
-bool vxc_owned_next(struct vxc_fsm *fsm, struct vxc_owned_cursor *cursor, struct vxc_slice *key)
+bool vxc_owned_item_cursor_next(struct vxc_fsm *fsm, struct vxc_owned_item_cursor *cursor,
+                                struct vxc_slice *key)
 {
     if (cursor->offset == cursor->keys.size && cursor->more) {
         copy_batch(fsm, cursor);
@@ -215,19 +218,19 @@ bool vxc_owned_next(struct vxc_fsm *fsm, struct vxc_owned_cursor *cursor, struct
     return true;
 }
 
-void vxc_owned_deinit(struct vxc_owned_cursor *cursor)
+void vxc_owned_item_cursor_deinit(struct vxc_owned_item_cursor *cursor)
 {
     vxc_buffer_free(&cursor->keys);
 }
 
 /* ---- releasing ---- */
 
-struct release {
+struct release_task {
     struct vxc_task task;
     uint64_t session;
     unsigned kinds;
     unsigned kind; /* the kind being released; 0 before the first */
-    struct vxc_owned_cursor cursor;
+    struct vxc_owned_item_cursor cursor;
     vxc_released_cb *done;
     uint64_t argument;
 };
@@ -240,26 +243,26 @@ static uint64_t dirty_bytes(const struct vxc_fsm *fsm)
     return stats.dirty_bytes;
 }
 
-void vxc_session_release_item(struct vxc_fsm *fsm, uint64_t session, enum vxc_owned_kind kind,
+void vxc_session_release_item(struct vxc_fsm *fsm, uint64_t session, enum vxc_owned_item_kind kind,
                               struct vxc_slice key)
 {
     const uint64_t before = dirty_bytes(fsm);
 
     switch (kind) {
     case VXC_OWNED_REGISTRATION:
-        vxc_registration_disown(fsm, session, key);
+        vxc_registration_remove_owned(fsm, session, key);
         break;
     case VXC_OWNED_LOCK:
-        vxc_lock_disown(fsm, session, key);
+        vxc_lock_release_owned(fsm, session, key);
         break;
     case VXC_OWNED_WAIT:
-        vxc_lock_wait_disown(fsm, session, key);
+        vxc_lock_remove_owned_waiter(fsm, session, key);
         break;
     case VXC_OWNED_WATCH:
-        vxc_watch_disown(fsm, session, key);
+        vxc_watch_remove_owned(fsm, session, key);
         break;
     case VXC_OWNED_NODE:
-        vxc_node_registry_disown(fsm, session, key);
+        vxc_node_registry_remove_owned(fsm, session, key);
         break;
     default:
         vxc_fsm_report_corruption(fsm, VXC_DB_SESSIONS,
@@ -269,12 +272,13 @@ void vxc_session_release_item(struct vxc_fsm *fsm, uint64_t session, enum vxc_ow
 }
 
 /* Opens the next kind of which the session owns something; false when there is none. */
-static bool next_kind(struct vxc_fsm *fsm, struct release *release)
+static bool open_next_owned_kind(struct vxc_fsm *fsm, struct release_task *release)
 {
     while (++release->kind <= VXC_OWNED_KINDS) {
         if ((release->kinds & 1u << release->kind) != 0 &&
             vxc_session_owned_count(fsm, release->session, release->kind) > 0) {
-            vxc_owned_open(&release->cursor, release->session, release->kind, vxc_slice(NULL, 0));
+            vxc_owned_item_cursor_open(&release->cursor, release->session, release->kind,
+                                       vxc_slice(NULL, 0));
             return true;
         }
     }
@@ -283,21 +287,21 @@ static bool next_kind(struct vxc_fsm *fsm, struct release *release)
 
 static bool release_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_result *result)
 {
-    struct release *release = (struct release *)task;
+    struct release_task *release = (struct release_task *)task;
     struct vxc_slice key;
 
-    if (vxc_owned_next(fsm, &release->cursor, &key)) {
+    if (vxc_owned_item_cursor_next(fsm, &release->cursor, &key)) {
         vxc_session_release_item(fsm, release->session, release->kind, key);
         return false;
     }
     if (release->kind == VXC_OWNED_REGISTRATION) {
-        vxc_registration_disown_finish(fsm);
+        vxc_registration_finish_removals(fsm);
     }
     if (release->kind != 0 && vxc_session_owned_count(fsm, release->session, release->kind) != 0) {
         vxc_fsm_report_corruption(fsm, VXC_DB_SESSIONS, "a resource owned by a session is missing");
         return true;
     }
-    if (next_kind(fsm, release)) {
+    if (open_next_owned_kind(fsm, release)) {
         return false;
     }
     if (release->done != NULL) {
@@ -308,16 +312,16 @@ static bool release_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_
 
 static void release_free(struct vxc_task *task)
 {
-    struct release *release = (struct release *)task;
+    struct release_task *release = (struct release_task *)task;
 
-    vxc_owned_deinit(&release->cursor);
+    vxc_owned_item_cursor_deinit(&release->cursor);
     vxc_free(release);
 }
 
-struct vxc_task *vxc_session_release_task(uint64_t session, unsigned kinds, uint64_t argument,
-                                          vxc_released_cb *done)
+struct vxc_task *vxc_session_create_release_task(uint64_t session, unsigned kinds,
+                                                 uint64_t argument, vxc_released_cb *done)
 {
-    struct release *release = vxc_must_calloc(1, sizeof *release);
+    struct release_task *release = vxc_must_calloc(1, sizeof *release);
 
     release->task = (struct vxc_task){.step = release_step, .free = release_free};
     release->session = session;
@@ -327,23 +331,23 @@ struct vxc_task *vxc_session_release_task(uint64_t session, unsigned kinds, uint
     return &release->task;
 }
 
-void vxc_session_release(struct vxc_fsm *fsm, uint64_t session, unsigned kinds, uint64_t argument,
-                         struct vxc_result *result, vxc_released_cb *done)
+void vxc_session_release_items(struct vxc_fsm *fsm, uint64_t session, unsigned kinds,
+                               uint64_t argument, struct vxc_result *result, vxc_released_cb *done)
 {
-    vxc_task_run(fsm, vxc_session_release_task(session, kinds, argument, done), result);
+    vxc_task_run(fsm, vxc_session_create_release_task(session, kinds, argument, done), result);
 }
 
-void vxc_session_withdraw(struct vxc_fsm *fsm, uint64_t session, uint64_t argument,
-                          struct vxc_result *result, vxc_released_cb *done)
+void vxc_session_withdraw_registrations(struct vxc_fsm *fsm, uint64_t session, uint64_t argument,
+                                        struct vxc_result *result, vxc_released_cb *done)
 {
     const unsigned kinds = 1u << VXC_OWNED_REGISTRATION | (done != NULL ? 1u << VXC_OWNED_NODE : 0);
 
-    if (vxc_removal_try_charge(fsm,
-                               vxc_session_owned_count(fsm, session, VXC_OWNED_REGISTRATION))) {
-        vxc_session_release(fsm, session, kinds, argument, result, done);
+    if (vxc_try_charge_removal_budget(
+            fsm, vxc_session_owned_count(fsm, session, VXC_OWNED_REGISTRATION))) {
+        vxc_session_release_items(fsm, session, kinds, argument, result, done);
         return;
     }
-    vxc_registrations_mark(fsm, session, done != NULL ? VXC_MARK_NODE_ENTRY : 0);
+    vxc_registrations_mark_for_removal(fsm, session, done != NULL ? VXC_MARK_NODE_ENTRY : 0);
     if (done != NULL) {
         done(fsm, session, argument, result);
     }

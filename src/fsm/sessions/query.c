@@ -35,7 +35,7 @@ static void view_of(struct vxc_fsm *fsm, const struct vxc_session *session,
 
 int vxc_fsm_session(struct vxc_fsm *fsm, uint64_t id, struct vxc_session_view *view)
 {
-    const struct vxc_session *session = vxc_session_find_open(fsm, id);
+    const struct vxc_session *session = vxc_session_find_unmarked(fsm, id);
 
     if (session == NULL) {
         return VXC_ESESSION;
@@ -64,18 +64,18 @@ void vxc_fsm_each_session(struct vxc_fsm *fsm,
 bool vxc_sessions_use_namespace(struct vxc_fsm *fsm, uint64_t namespace_id)
 {
     for (const struct vxc_session *s = fsm->sessions->by_id; s != NULL; s = s->by_id.next) {
-        struct vxc_owned_cursor cursor = {0};
+        struct vxc_owned_item_cursor cursor = {0};
         struct vxc_row_key locks;
         struct vxc_slice key;
         bool uses = s->namespace_id == namespace_id;
 
         if (!uses && s->owned[VXC_OWNED_LOCK] > 0) {
             vxc_row_key_begin(&locks);
-            vxc_row_key_u8(&locks, 'l');
-            vxc_row_key_u64(&locks, namespace_id);
-            vxc_owned_open(&cursor, s->id, VXC_OWNED_LOCK, vxc_row_key_slice(&locks));
-            uses = vxc_owned_next(fsm, &cursor, &key);
-            vxc_owned_deinit(&cursor);
+            vxc_row_key_append_u8(&locks, 'l');
+            vxc_row_key_append_u64(&locks, namespace_id);
+            vxc_owned_item_cursor_open(&cursor, s->id, VXC_OWNED_LOCK, vxc_row_key_slice(&locks));
+            uses = vxc_owned_item_cursor_next(fsm, &cursor, &key);
+            vxc_owned_item_cursor_deinit(&cursor);
         }
         if (uses) {
             return true;
@@ -104,7 +104,7 @@ static void record_encode(struct vxc_fsm *fsm, const struct vxc_session *session
 static void query_get(struct vxc_fsm *fsm, const struct vxc_command *query,
                       struct vxc_result *result)
 {
-    const struct vxc_session *session = vxc_session_find_open(fsm, (uint64_t)query->a);
+    const struct vxc_session *session = vxc_session_find_unmarked(fsm, (uint64_t)query->a);
 
     if (session != NULL) {
         record_encode(fsm, session, &fsm->scratch);

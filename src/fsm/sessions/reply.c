@@ -136,7 +136,7 @@ static struct vxc_reply_slot *find(const struct vxc_reply_window *window, uint64
     return slot_at(window, position);
 }
 
-static bool is_above_all(const struct vxc_reply_window *window, uint64_t sequence)
+static bool is_above_all_cached_sequences(const struct vxc_reply_window *window, uint64_t sequence)
 {
     return window->count == 0 || slot_at(window, window->count - 1)->sequence < sequence;
 }
@@ -165,7 +165,8 @@ static void insert(struct vxc_reply_window *window, uint64_t sequence, uint16_t 
     if (window->count == window->capacity) {
         resize(window, window->capacity == 0 ? SLOTS_INITIAL : window->capacity * 2);
     }
-    position = is_above_all(window, sequence) ? window->count : lower_bound(window, sequence);
+    position = is_above_all_cached_sequences(window, sequence) ? window->count
+                                                               : lower_bound(window, sequence);
     for (uint32_t i = window->count; i > position; i--) {
         *slot_at(window, i) = *slot_at(window, i - 1);
     }
@@ -193,7 +194,7 @@ int vxc_reply_window_admit(struct vxc_reply_window *window, uint64_t sequence, u
     if (sequence <= window->floor) {
         return VXC_ESEQUENCE;
     }
-    if (!is_above_all(window, sequence)) {
+    if (!is_above_all_cached_sequences(window, sequence)) {
         const struct vxc_reply_slot *slot = find(window, sequence);
         if (slot != NULL && slot->op != op) {
             return VXC_ESEQUENCE;
@@ -210,7 +211,7 @@ int vxc_reply_window_admit(struct vxc_reply_window *window, uint64_t sequence, u
     return 0;
 }
 
-int vxc_reply_window_order(struct vxc_reply_window *window, uint64_t sequence, int admitted)
+int vxc_reply_window_enforce_order(struct vxc_reply_window *window, uint64_t sequence, int admitted)
 {
     if (sequence == window->floor + 1) {
         window->awaits_restart = false;
@@ -218,7 +219,8 @@ int vxc_reply_window_order(struct vxc_reply_window *window, uint64_t sequence, i
     if (admitted != 0 && admitted != VXC_EBUSY) {
         return admitted;
     }
-    if (!is_above_all(window, sequence) && !VXC_PLANTED(overtaken_write_is_executed)) {
+    if (!is_above_all_cached_sequences(window, sequence) &&
+        !VXC_PLANTED(overtaken_write_is_executed)) {
         return VXC_ECONFLICT;
     }
     window->awaits_restart = admitted == VXC_EBUSY ||
@@ -228,7 +230,7 @@ int vxc_reply_window_order(struct vxc_reply_window *window, uint64_t sequence, i
 
 bool vxc_reply_window_has(struct vxc_reply_window *window, uint64_t sequence)
 {
-    return !is_above_all(window, sequence) && find(window, sequence) != NULL;
+    return !is_above_all_cached_sequences(window, sequence) && find(window, sequence) != NULL;
 }
 
 void vxc_reply_window_remember(struct vxc_reply_window *window, uint64_t sequence, uint64_t index,
@@ -236,13 +238,13 @@ void vxc_reply_window_remember(struct vxc_reply_window *window, uint64_t sequenc
 {
     vxc_check(sequence > window->floor);
     vxc_check(window->count <= VXC_SESSION_REPLIES_MAX);
-    vxc_check(is_above_all(window, sequence) || find(window, sequence) == NULL);
+    vxc_check(is_above_all_cached_sequences(window, sequence) || find(window, sequence) == NULL);
     insert(window, sequence, op, result);
     window->last_command_index = index;
 }
 
-bool vxc_reply_window_amend(struct vxc_reply_window *window, uint64_t sequence,
-                            const struct vxc_result *result)
+bool vxc_reply_window_replace_result(struct vxc_reply_window *window, uint64_t sequence,
+                                     const struct vxc_result *result)
 {
     struct vxc_reply_slot *slot = find(window, sequence);
 
@@ -258,7 +260,7 @@ bool vxc_reply_window_amend(struct vxc_reply_window *window, uint64_t sequence,
 
 /* ---- the row ---- */
 
-bool vxc_reply_window_is_blank(const struct vxc_reply_window *window)
+bool vxc_reply_window_is_unused(const struct vxc_reply_window *window)
 {
     return window->floor == 0 && window->last_command_index == 0 && window->count == 0;
 }
@@ -298,7 +300,8 @@ static int decode_items(struct vxc_reader *reader, uint32_t count, struct vxc_re
         struct vxc_result result;
 
         if (!vxc_reader_ok(reader) || sequence <= window->floor ||
-            !is_above_all(window, sequence) || vxc_result_decode(bytes, &result) != 0) {
+            !is_above_all_cached_sequences(window, sequence) ||
+            vxc_result_decode(bytes, &result) != 0) {
             return VXC_ECORRUPT;
         }
         insert(window, sequence, op, &result);

@@ -69,7 +69,8 @@ int vxc_reply_window_admit(struct vxc_reply_window *window, uint64_t sequence, u
 
 /* Final decision on an ordered command, given the result of vxc_reply_window_admit(). VXC_EBUSY:
  * this or an earlier command must be retried. VXC_ECONFLICT: a later one was executed. */
-int vxc_reply_window_order(struct vxc_reply_window *window, uint64_t sequence, int admitted);
+int vxc_reply_window_enforce_order(struct vxc_reply_window *window, uint64_t sequence,
+                                   int admitted);
 
 bool vxc_reply_window_has(struct vxc_reply_window *window, uint64_t sequence);
 
@@ -78,11 +79,11 @@ void vxc_reply_window_remember(struct vxc_reply_window *window, uint64_t sequenc
                                uint16_t op, const struct vxc_result *result);
 
 /* Replaces a cached result; false if there is none for `sequence`. */
-bool vxc_reply_window_amend(struct vxc_reply_window *window, uint64_t sequence,
-                            const struct vxc_result *result);
+bool vxc_reply_window_replace_result(struct vxc_reply_window *window, uint64_t sequence,
+                                     const struct vxc_result *result);
 
 /* Whether the window is unused, and so has no row. */
-bool vxc_reply_window_is_blank(const struct vxc_reply_window *window);
+bool vxc_reply_window_is_unused(const struct vxc_reply_window *window);
 
 /* Row body: floor u64 | last command index u64 | count u32 | count x (sequence u64 | op u16 |
  * result, u32 length + vxc_result_encode()), then u8 1 if awaits_restart is set. Encoding also

@@ -2,7 +2,7 @@
  *
  *   's' session(8)   lease: opened index u64 | namespace u64 | timeout ms u32 |
  *                    flags u8 (1 legacy, 2 user, 4 withdrawn, 8 process) | secret (16) |
- *                    owned counts, 5 × u64 (enum vxc_owned_kind) | registrations u64 |
+ *                    owned counts, 5 × u64 (enum vxc_owned_item_kind) | registrations u64 |
  *                    notified index u64 | node namespace u64 | node id of its entry | client name |
  *                    node id of a legacy client | user, if flagged (u32 length + bytes each) |
  *                    withdrawn index u64, if flagged | process, if flagged (u32 length + bytes)
@@ -26,8 +26,8 @@ enum { LEASE_LEGACY = 1, LEASE_USER = 2, LEASE_WITHDRAWN = 4, LEASE_PROCESS = 8 
 void vxc_session_row_key(struct vxc_row_key *key, uint8_t kind, uint64_t id)
 {
     vxc_row_key_begin(key);
-    vxc_row_key_u8(key, kind);
-    vxc_row_key_u64(key, id);
+    vxc_row_key_append_u8(key, kind);
+    vxc_row_key_append_u64(key, id);
 }
 
 static void link_dirty(struct vxc_fsm *fsm, struct vxc_session *session)
@@ -151,7 +151,7 @@ void vxc_sessions_flush(struct vxc_fsm *fsm)
             lease_encode(session, &body);
             write_row(fsm, 's', session, vxc_buffer_slice(&body));
         }
-        if (session->replies_dirty && !vxc_reply_window_is_blank(&session->replies)) {
+        if (session->replies_dirty && !vxc_reply_window_is_unused(&session->replies)) {
             vxc_buffer_clear(&body);
             vxc_reply_window_encode(&session->replies, &body);
             if (!VXC_PLANTED(reply_cache_left_out)) {

@@ -61,7 +61,7 @@ struct vxc_session *vxc_session_find(struct vxc_fsm *fsm, uint64_t id)
     return *recent;
 }
 
-struct vxc_session *vxc_session_find_open(struct vxc_fsm *fsm, uint64_t id)
+struct vxc_session *vxc_session_find_unmarked(struct vxc_fsm *fsm, uint64_t id)
 {
     struct vxc_session *session = vxc_session_find(fsm, id);
 
@@ -85,7 +85,7 @@ struct vxc_slice vxc_session_client_name(const struct vxc_session *session)
     return session->name;
 }
 
-struct vxc_slice vxc_session_process(const struct vxc_session *session)
+struct vxc_slice vxc_session_client_process(const struct vxc_session *session)
 {
     return session->process;
 }
@@ -105,7 +105,7 @@ uint64_t vxc_session_node_namespace(const struct vxc_session *session)
     return session->node_namespace;
 }
 
-uint64_t vxc_session_notified_index(const struct vxc_session *session)
+uint64_t vxc_session_last_event_index(const struct vxc_session *session)
 {
     return session->notified_index;
 }
@@ -166,7 +166,7 @@ static void session_free(struct vxc_session *session)
     vxc_free(session);
 }
 
-void vxc_session_unlist(struct vxc_fsm *fsm, struct vxc_session *session)
+void vxc_session_remove_from_counts(struct vxc_fsm *fsm, struct vxc_session *session)
 {
     if (session->legacy) {
         HASH_DELETE(by_legacy, fsm->sessions->by_legacy, session);
@@ -187,7 +187,7 @@ void vxc_session_remove(struct vxc_fsm *fsm, struct vxc_session *session)
     }
     vxc_session_row_key(&key, 's', session->id);
     vxc_table_del(fsm->table, VXC_DB_SESSIONS, vxc_row_key_slice(&key));
-    if (!vxc_reply_window_is_blank(&session->replies)) {
+    if (!vxc_reply_window_is_unused(&session->replies)) {
         vxc_session_row_key(&key, 'r', session->id);
         vxc_table_del(fsm->table, VXC_DB_SESSIONS, vxc_row_key_slice(&key));
     }
@@ -254,7 +254,7 @@ static bool is_acquire_below_floor(const struct vxc_fsm *fsm, const struct vxc_s
 bool vxc_fsm_is_retry(struct vxc_fsm *fsm, const struct vxc_command *command)
 {
     struct vxc_session *session =
-        command->sequence != 0 ? vxc_session_find_open(fsm, command->session) : NULL;
+        command->sequence != 0 ? vxc_session_find_unmarked(fsm, command->session) : NULL;
 
     return session != NULL && (vxc_reply_window_has(&session->replies, command->sequence) ||
                                is_acquire_below_floor(fsm, session, command));
@@ -263,7 +263,7 @@ bool vxc_fsm_is_retry(struct vxc_fsm *fsm, const struct vxc_command *command)
 int vxc_session_check_sequence(struct vxc_fsm *fsm, const struct vxc_command *command,
                                struct vxc_result *result)
 {
-    struct vxc_session *session = vxc_session_find_open(fsm, command->session);
+    struct vxc_session *session = vxc_session_find_unmarked(fsm, command->session);
     int rv;
 
     if (session == NULL) {
@@ -281,7 +281,7 @@ int vxc_session_check_sequence(struct vxc_fsm *fsm, const struct vxc_command *co
         rv = 0;
     }
     if (command->is_ordered && fsm->format >= VXC_FORMAT_ORDER) {
-        rv = vxc_reply_window_order(replies, command->sequence, rv);
+        rv = vxc_reply_window_enforce_order(replies, command->sequence, rv);
     }
     if (replies->floor != floor || replies->awaits_restart != awaited_restart) {
         vxc_session_set_replies_dirty(fsm, session);
@@ -296,7 +296,7 @@ int vxc_session_check_sequence(struct vxc_fsm *fsm, const struct vxc_command *co
 void vxc_session_cache_reply(struct vxc_fsm *fsm, const struct vxc_command *command,
                              const struct vxc_result *result)
 {
-    struct vxc_session *session = vxc_session_find_open(fsm, command->session);
+    struct vxc_session *session = vxc_session_find_unmarked(fsm, command->session);
 
     if (session == NULL) {
         return; /* this command ended the session */
@@ -311,12 +311,13 @@ void vxc_session_update_reply(struct vxc_fsm *fsm, uint64_t id, uint64_t sequenc
 {
     struct vxc_session *session = vxc_session_find(fsm, id);
 
-    if (session != NULL && vxc_reply_window_amend(&session->replies, sequence, result)) {
+    if (session != NULL && vxc_reply_window_replace_result(&session->replies, sequence, result)) {
         vxc_session_set_replies_dirty(fsm, session);
     }
 }
 
-void vxc_session_set_notified(struct vxc_fsm *fsm, struct vxc_session *session, uint64_t index)
+void vxc_session_set_last_event_index(struct vxc_fsm *fsm, struct vxc_session *session,
+                                      uint64_t index)
 {
     if (session->notified_index != index) {
         session->notified_index = index;
@@ -401,12 +402,13 @@ static void apply_open(struct vxc_fsm *fsm, const struct vxc_command *command,
     result->number = session->timeout_ms;
 }
 
-static void on_released(struct vxc_fsm *fsm, uint64_t id, uint64_t type, struct vxc_result *result)
+static void on_session_items_released(struct vxc_fsm *fsm, uint64_t id, uint64_t type,
+                                      struct vxc_result *result)
 {
     struct vxc_session *session = vxc_session_find(fsm, id);
     struct vxc_subscriber *subscriber = session->watches.subscriber;
 
-    vxc_session_unlist(fsm, session);
+    vxc_session_remove_from_counts(fsm, session);
     vxc_session_remove(fsm, session);
     vxc_session_notify_end(fsm, id, subscriber, (enum vxc_event_type)type);
     result->found = true;
@@ -416,25 +418,25 @@ static void end_session(struct vxc_fsm *fsm, struct vxc_session *session, enum v
                         struct vxc_result *result)
 {
     vxc_check(!session->ending);
-    if (!vxc_removal_try_charge(fsm, vxc_session_item_count(session))) {
-        vxc_sessions_mark(fsm, session->id, type);
+    if (!vxc_try_charge_removal_budget(fsm, vxc_session_item_count(session))) {
+        vxc_sessions_mark_for_removal(fsm, session->id, type);
         result->found = true;
         return;
     }
     session->ending = true;
     session->expired = type == VXC_EVENT_SESSION_EXPIRED;
     vxc_watches_mute(fsm, &session->watches);
-    vxc_session_release(fsm, session->id, ~0u, type, result, on_released);
+    vxc_session_release_items(fsm, session->id, ~0u, type, result, on_session_items_released);
 }
 
-struct expiry {
+struct expire_all_task {
     struct vxc_task task;
     struct vxc_task *release; /* releases the first remaining session; NULL between sessions */
 };
 
 static bool expiry_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_result *result)
 {
-    struct expiry *expiry = (struct expiry *)task;
+    struct expire_all_task *expiry = (struct expire_all_task *)task;
     struct vxc_result ignored = {0};
 
     if (expiry->release == NULL && fsm->sessions->by_id == NULL) {
@@ -442,8 +444,8 @@ static bool expiry_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_r
         return true;
     }
     if (expiry->release == NULL) {
-        expiry->release = vxc_session_release_task(fsm->sessions->by_id->id, ~0U,
-                                                   VXC_EVENT_SESSION_EXPIRED, on_released);
+        expiry->release = vxc_session_create_release_task(
+            fsm->sessions->by_id->id, ~0U, VXC_EVENT_SESSION_EXPIRED, on_session_items_released);
     }
     if (expiry->release->step(fsm, expiry->release, &ignored)) {
         expiry->release->free(expiry->release);
@@ -454,7 +456,7 @@ static bool expiry_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_r
 
 static void expiry_free(struct vxc_task *task)
 {
-    struct expiry *expiry = (struct expiry *)task;
+    struct expire_all_task *expiry = (struct expire_all_task *)task;
 
     if (expiry->release != NULL) {
         expiry->release->free(expiry->release);
@@ -469,12 +471,12 @@ void vxc_sessions_expire_all(struct vxc_fsm *fsm, struct vxc_result *result)
     for (const struct vxc_session *s = fsm->sessions->by_id; s != NULL; s = s->by_id.next) {
         items += 1 + vxc_session_item_count(s);
     }
-    if (vxc_marks_exist(fsm, VXC_MARK_SESSIONS) || !vxc_removal_try_charge(fsm, items)) {
-        vxc_sessions_mark(fsm, 0, VXC_EVENT_SESSION_EXPIRED);
+    if (vxc_marks_exist(fsm, VXC_MARK_SESSIONS) || !vxc_try_charge_removal_budget(fsm, items)) {
+        vxc_sessions_mark_for_removal(fsm, 0, VXC_EVENT_SESSION_EXPIRED);
         result->found = true;
         return;
     }
-    struct expiry *expiry = vxc_must_calloc(1, sizeof *expiry);
+    struct expire_all_task *expiry = vxc_must_calloc(1, sizeof *expiry);
 
     for (struct vxc_session *s = fsm->sessions->by_id; s != NULL; s = s->by_id.next) {
         s->ending = s->expired = true;
@@ -487,7 +489,7 @@ void vxc_sessions_expire_all(struct vxc_fsm *fsm, struct vxc_result *result)
 static void apply_close(struct vxc_fsm *fsm, const struct vxc_command *command,
                         struct vxc_result *result)
 {
-    struct vxc_session *session = vxc_session_find_open(fsm, command->session);
+    struct vxc_session *session = vxc_session_find_unmarked(fsm, command->session);
 
     if (session == NULL) {
         vxc_result_fail(result, VXC_ESESSION, VXC_TEXT_SESSION);
@@ -496,8 +498,8 @@ static void apply_close(struct vxc_fsm *fsm, const struct vxc_command *command,
     end_session(fsm, session, VXC_EVENT_SESSION_CLOSED, result);
 }
 
-static bool is_spared_from_expiry(const struct vxc_fsm *fsm, const struct vxc_session *session,
-                                  uint64_t flags)
+static bool loses_only_registrations(const struct vxc_fsm *fsm, const struct vxc_session *session,
+                                     uint64_t flags)
 {
     return fsm->format >= VXC_FORMAT_SHARED_LOCKS && !VXC_PLANTED(grace_spares_nothing) &&
            ((flags & VXC_COMMAND_WITHDRAW) != 0 ||
@@ -510,19 +512,19 @@ static void withdraw_registrations(struct vxc_fsm *fsm, struct vxc_session *sess
     if (vxc_session_registration_count(fsm, session->id) > 0) {
         session->withdrawn_index = fsm->index;
         vxc_session_set_lease_dirty(fsm, session);
-        vxc_session_withdraw(fsm, session->id, 0, result, NULL);
+        vxc_session_withdraw_registrations(fsm, session->id, 0, result, NULL);
     }
 }
 
 static void apply_expire(struct vxc_fsm *fsm, const struct vxc_command *command,
                          struct vxc_result *result)
 {
-    struct vxc_session *session = vxc_session_find_open(fsm, (uint64_t)command->a);
+    struct vxc_session *session = vxc_session_find_unmarked(fsm, (uint64_t)command->a);
 
     if (session == NULL || (command->b != 0 && session->replies.last_command_index > command->b)) {
         return;
     }
-    if (is_spared_from_expiry(fsm, session, command->flags)) {
+    if (loses_only_registrations(fsm, session, command->flags)) {
         withdraw_registrations(fsm, session, result);
     } else {
         end_session(fsm, session, VXC_EVENT_SESSION_EXPIRED, result);

@@ -72,17 +72,17 @@ const char *vxc_resource_name(uint64_t resource)
 static void namespace_key(struct vxc_row_key *key, uint64_t namespace_id)
 {
     vxc_row_key_begin(key);
-    vxc_row_key_u8(key, TAG);
-    vxc_row_key_u8(key, VXC_RESOURCE_NAMESPACE_BYTES);
-    vxc_row_key_u64(key, namespace_id);
+    vxc_row_key_append_u8(key, TAG);
+    vxc_row_key_append_u8(key, VXC_RESOURCE_NAMESPACE_BYTES);
+    vxc_row_key_append_u64(key, namespace_id);
 }
 
 static void user_key(struct vxc_row_key *key, enum vxc_resource resource, struct vxc_slice user)
 {
     vxc_row_key_begin(key);
-    vxc_row_key_u8(key, TAG);
-    vxc_row_key_u8(key, (uint8_t)resource);
-    vxc_row_key_user(key, user);
+    vxc_row_key_append_u8(key, TAG);
+    vxc_row_key_append_u8(key, (uint8_t)resource);
+    vxc_row_key_append_user_key(key, user);
 }
 
 static bool row_decode(struct vxc_slice body, struct vxc_limit_view *view, uint64_t *ttl_writes)
@@ -253,27 +253,30 @@ void vxc_limits_flush(struct vxc_fsm *fsm)
 /* ---- usage ---- */
 
 /* Returns the limit's view, with the expired entries counted so far subtracted from its usage. */
-static struct vxc_limit_view visible_view(const struct vxc_fsm *fsm, const struct limit *limit)
+static struct vxc_limit_view view_without_expired_entries(const struct vxc_fsm *fsm,
+                                                          const struct limit *limit)
 {
     struct vxc_limit_view view = limit->view;
 
     if (is_namespace_limit(limit)) {
-        view.used -= vxc_expired_usage(fsm, vxc_load_be64(limit->key.data + KEY_HEAD_SIZE));
+        view.used -= vxc_expired_backlog_namespace_usage(
+            fsm, vxc_load_be64(limit->key.data + KEY_HEAD_SIZE));
     }
     return view;
 }
 
 static uint64_t exact_usage(struct vxc_fsm *fsm, const struct limit *limit)
 {
-    vxc_expired_count(fsm, UINT64_MAX);
-    return visible_view(fsm, limit).used;
+    vxc_expired_backlog_continue_count(fsm, UINT64_MAX);
+    return view_without_expired_entries(fsm, limit).used;
 }
 
 bool vxc_limit_has_space(struct vxc_fsm *fsm, uint64_t namespace_id, uint64_t growth)
 {
     const struct limit *limit = find_namespace_limit(fsm, namespace_id);
 
-    return limit == NULL || visible_view(fsm, limit).used + growth <= limit->view.limit ||
+    return limit == NULL ||
+           view_without_expired_entries(fsm, limit).used + growth <= limit->view.limit ||
            exact_usage(fsm, limit) + growth <= limit->view.limit;
 }
 
@@ -293,7 +296,7 @@ void vxc_limit_adjust_usage(struct vxc_fsm *fsm, uint64_t namespace_id, int64_t 
     }
 }
 
-bool vxc_usage_may_exceed(struct vxc_fsm *fsm, uint64_t namespace_id, uint64_t size)
+bool vxc_usage_may_exceed_limit(struct vxc_fsm *fsm, uint64_t namespace_id, uint64_t size)
 {
     struct vxc_limit_view limit;
 
@@ -310,7 +313,7 @@ void vxc_limit_on_ttl_added(struct vxc_fsm *fsm, uint64_t namespace_id)
     if (limit != NULL && fsm->format < VXC_FORMAT_MARKS) {
         mark_dirty(fsm->limits, limit);
         if (++limit->ttl_writes % TTL_WRITES_PER_SWEEP == 0) {
-            vxc_deadlines_sweep(fsm, DEADLINES_PER_SWEEP);
+            vxc_deadlines_sweep_obsolete(fsm, DEADLINES_PER_SWEEP);
         }
     }
 }
@@ -365,7 +368,7 @@ static bool check_limit_count(const struct vxc_fsm *fsm, struct vxc_result *resu
     return result->code == 0;
 }
 
-struct measure {
+struct usage_measurement_task {
     struct vxc_task task;
     struct vxc_usage_scan scan;
     struct vxc_limit_view view; /* owns view.name */
@@ -374,7 +377,7 @@ struct measure {
 
 static bool measure_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_result *result)
 {
-    struct measure *measure = (struct measure *)task;
+    struct usage_measurement_task *measure = (struct usage_measurement_task *)task;
     struct vxc_row_key key;
 
     if (!vxc_usage_scan_step(fsm, &measure->scan)) {
@@ -390,7 +393,7 @@ static bool measure_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_
 
 static void measure_free(struct vxc_task *task)
 {
-    vxc_slice_free(&((struct measure *)task)->view.name);
+    vxc_slice_free(&((struct usage_measurement_task *)task)->view.name);
     vxc_free(task);
 }
 
@@ -398,7 +401,7 @@ static void add_namespace_limit(struct vxc_fsm *fsm, const struct vxc_command *c
                                 struct vxc_result *result)
 {
     struct vxc_result namespace_result = {0};
-    struct measure *measure;
+    struct usage_measurement_task *measure;
 
     vxc_namespace_apply(fsm,
                         &(struct vxc_command){.op = VXC_OP_NAMESPACE_ENSURE, .name = command->name},
@@ -443,7 +446,7 @@ static void set_namespace_limit(struct vxc_fsm *fsm, const struct vxc_command *c
     }
 }
 
-static void count_if_owned(void *data, const struct vxc_session_view *session)
+static void count_session_of_user(void *data, const struct vxc_session_view *session)
 {
     struct vxc_limit_view *view = data;
 
@@ -454,7 +457,8 @@ static bool user_exists(struct vxc_fsm *fsm, const struct vxc_command *command)
 {
     struct vxc_user_view user;
 
-    return vxc_user_name_is_valid(command->name) && !vxc_user_is_revocation(command->name) &&
+    return vxc_user_name_is_valid(command->name) &&
+           !vxc_user_name_denotes_revocation(command->name) &&
            (vxc_slice_equal(command->name, command->key) ||
             vxc_fsm_user(fsm, command->name, &user) == 0);
 }
@@ -474,7 +478,7 @@ static void set_user_limit(struct vxc_fsm *fsm, const struct vxc_command *comman
         vxc_result_fail(result, VXC_ENOTFOUND, "user not found (see vxc user list)");
     } else if (check_limit_count(fsm, result)) {
         if (view.resource == VXC_RESOURCE_USER_SESSIONS) {
-            vxc_fsm_each_session(fsm, count_if_owned, &view);
+            vxc_fsm_each_session(fsm, count_session_of_user, &view);
             fsm->extra_work += fsm->stats.sessions;
         }
         user_key(&key, view.resource, view.name);
@@ -504,7 +508,7 @@ static bool view_of(const struct vxc_fsm *fsm, const struct limit *limit,
                     struct vxc_limit_view *view)
 {
     if (limit != NULL) {
-        *view = visible_view(fsm, limit);
+        *view = view_without_expired_entries(fsm, limit);
     }
     return limit != NULL;
 }
@@ -525,7 +529,7 @@ void vxc_fsm_each_limit(struct vxc_fsm *fsm,
                         void (*each)(void *data, const struct vxc_limit_view *view), void *data)
 {
     for (const struct limit *l = fsm->limits->by_key; l != NULL; l = l->by_key.next) {
-        const struct vxc_limit_view view = visible_view(fsm, l);
+        const struct vxc_limit_view view = view_without_expired_entries(fsm, l);
 
         each(data, &view);
     }
@@ -556,7 +560,7 @@ void vxc_limit_query(struct vxc_fsm *fsm, const struct vxc_command *query,
         .db = VXC_DB_CLUSTER, .corruption_text = "malformed limit", .read = read_row};
 
     vxc_row_key_begin(&source.prefix);
-    vxc_row_key_u8(&source.prefix, TAG);
+    vxc_row_key_append_u8(&source.prefix, TAG);
     vxc_page_read_rows(fsm, &source, query->key, query->b, NULL, result);
 }
 

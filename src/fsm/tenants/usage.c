@@ -25,18 +25,19 @@ static const struct source {
     {VXC_DB_WATCHES, ALL_ROWS, vxc_watch_row_usage},
 };
 
-static struct vxc_table_scan *open_rows(struct vxc_fsm *fsm, const struct vxc_usage_scan *scan,
-                                        struct vxc_row_key *prefix)
+static struct vxc_table_scan *open_scan_of_current_source(struct vxc_fsm *fsm,
+                                                          const struct vxc_usage_scan *scan,
+                                                          struct vxc_row_key *prefix)
 {
     const struct source *source = &sources[scan->source];
     const bool resumes = scan->last.size != 0;
 
     vxc_row_key_begin(prefix);
     if (source->tag >= 0) {
-        vxc_row_key_u8(prefix, (uint8_t)source->tag);
+        vxc_row_key_append_u8(prefix, (uint8_t)source->tag);
     }
     if (source->tag != ALL_ROWS) {
-        vxc_row_key_u64(prefix, scan->namespace_id);
+        vxc_row_key_append_u64(prefix, scan->namespace_id);
     }
     return vxc_table_scan_open(fsm->table, source->db, vxc_row_key_slice(prefix),
                                vxc_row_key_slice(resumes ? &scan->last : prefix), resumes);
@@ -47,7 +48,7 @@ bool vxc_usage_scan_step(struct vxc_fsm *fsm, struct vxc_usage_scan *scan)
     const struct source *source = &sources[scan->source];
     struct vxc_row_key prefix;
     struct vxc_row_key last = {0};
-    struct vxc_table_scan *rows = open_rows(fsm, scan, &prefix);
+    struct vxc_table_scan *rows = open_scan_of_current_source(fsm, scan, &prefix);
     struct vxc_slice key, body;
     unsigned count = 0;
 

@@ -2,7 +2,7 @@
  *
  * The usage of a namespace is the sum of vxc_usage_cost() over its items. It is tracked only while
  * the namespace has a limit: setting one measures the existing rows, and from then on each module
- * calls vxc_usage_admit() before it adds anything and vxc_usage_adjust() after every change.
+ * calls vxc_usage_check_growth() before it adds anything and vxc_usage_adjust() after every change.
  *
  *   item                     bytes given to vxc_usage_cost()
  *   map, set, multimap       name
@@ -43,7 +43,7 @@ void vxc_limits_drop_user(struct vxc_fsm *fsm, struct vxc_slice user);
 void vxc_limit_count_session(struct vxc_fsm *fsm, struct vxc_slice user, int change);
 
 /* Whether commands of `size` bytes could take the namespace past its limit. */
-bool vxc_usage_may_exceed(struct vxc_fsm *fsm, uint64_t namespace_id, uint64_t size);
+bool vxc_usage_may_exceed_limit(struct vxc_fsm *fsm, uint64_t namespace_id, uint64_t size);
 
 /* Slow paths of the inline vxc_usage functions below. */
 bool vxc_limit_has_space(struct vxc_fsm *fsm, uint64_t namespace_id, uint64_t growth);
@@ -58,8 +58,8 @@ static inline bool vxc_usage_fits(struct vxc_fsm *fsm, uint64_t namespace_id, in
 }
 
 /* Like vxc_usage_fits(), but fails *result if the growth does not fit. */
-static inline bool vxc_usage_admit(struct vxc_fsm *fsm, uint64_t namespace_id, int64_t growth,
-                                   struct vxc_result *result)
+static inline bool vxc_usage_check_growth(struct vxc_fsm *fsm, uint64_t namespace_id,
+                                          int64_t growth, struct vxc_result *result)
 {
     if (vxc_usage_fits(fsm, namespace_id, growth)) {
         return true;

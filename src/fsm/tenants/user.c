@@ -136,8 +136,8 @@ static bool is_list_of(struct vxc_slice list, uint32_t count_max,
 static void row_key_of(uint8_t tag, struct vxc_slice name, struct vxc_row_key *key)
 {
     vxc_row_key_begin(key);
-    vxc_row_key_u8(key, tag);
-    vxc_row_key_user(key, name); /* never hashed: names are short */
+    vxc_row_key_append_u8(key, tag);
+    vxc_row_key_append_user_key(key, name); /* never hashed: names are short */
 }
 
 static bool row_decode(struct vxc_slice body, struct vxc_user_view *view)
@@ -234,7 +234,7 @@ int vxc_store_has_users(struct vxc_store *store, bool *has_users, struct vxc_err
     return rv == VXC_ENOTFOUND ? 0 : rv;
 }
 
-uint64_t vxc_fsm_user_changes(const struct vxc_fsm *fsm)
+uint64_t vxc_fsm_user_change_count(const struct vxc_fsm *fsm)
 {
     return fsm->users->changes;
 }
@@ -312,9 +312,10 @@ static void assign_certificates(struct vxc_fsm *fsm, struct vxc_slice certificat
 }
 
 /* The owner to record for a name that `user` gives up. */
-static struct vxc_certificate_owner retired_owner(const struct vxc_fsm *fsm, struct vxc_slice user)
+static struct vxc_certificate_owner owner_for_released_certificate(const struct vxc_fsm *fsm,
+                                                                   struct vxc_slice user)
 {
-    return fsm->format < VXC_FORMAT_ACCESS || vxc_user_is_revocation(user)
+    return fsm->format < VXC_FORMAT_ACCESS || vxc_user_name_denotes_revocation(user)
                ? (struct vxc_certificate_owner){0}
                : (struct vxc_certificate_owner){user, true};
 }
@@ -325,7 +326,7 @@ static void release_certificates(struct vxc_fsm *fsm, struct vxc_slice name,
 {
     struct vxc_slice copy = vxc_must_copy(user->lists.certificates);
 
-    assign_certificates(fsm, copy, retired_owner(fsm, name));
+    assign_certificates(fsm, copy, owner_for_released_certificate(fsm, name));
     vxc_slice_free(&copy);
 }
 
@@ -334,12 +335,12 @@ static bool is_empty(struct vxc_slice list)
     return is_list_of(list, 0, is_hash);
 }
 
-bool vxc_user_is_revocation(struct vxc_slice name)
+bool vxc_user_name_denotes_revocation(struct vxc_slice name)
 {
     return vxc_slice_has_prefix(name, vxc_slice_of_string(VXC_USER_REVOKED_PREFIX));
 }
 
-static bool is_key_name(struct vxc_slice name)
+static bool is_revoked_public_key_name(struct vxc_slice name)
 {
     return vxc_slice_has_prefix(name, vxc_slice_of_string(VXC_USER_KEY_PREFIX));
 }
@@ -372,9 +373,9 @@ static const char *read_and_validate_lists(const struct vxc_command *command,
         return "a certificate name must be 1 to 253 characters (letters, digits and -_.@:/) and "
                "may start with \"*.\"";
     }
-    if (vxc_user_is_revocation(command->name) &&
+    if (vxc_user_name_denotes_revocation(command->name) &&
         !(is_empty(lists->grants) && is_empty(lists->tokens) &&
-          is_list_of(lists->certificates, 1, is_key_name))) {
+          is_list_of(lists->certificates, 1, is_revoked_public_key_name))) {
         return "a revoked certificate cannot have grants, tokens or certificate names";
     }
     return NULL;
@@ -386,7 +387,8 @@ bool vxc_user_set_needs_format_3(const struct vxc_command *command)
 
     return read_and_validate_lists(command, &lists) == NULL &&
            (command->b != 0 || !is_list_of(lists.grants, UINT32_MAX, is_format_1_grant) ||
-            !is_list_of(lists.certificates, vxc_user_is_revocation(command->name) ? 0 : UINT32_MAX,
+            !is_list_of(lists.certificates,
+                        vxc_user_name_denotes_revocation(command->name) ? 0 : UINT32_MAX,
                         vxc_user_name_is_valid));
 }
 
@@ -492,7 +494,7 @@ static void apply_remove(struct vxc_fsm *fsm, const struct vxc_command *command,
     }
     release_certificates(fsm, command->name, &old);
     if (vxc_fsm_certificate_owner(fsm, command->name).user.size == 0) {
-        set_owner(fsm, command->name, retired_owner(fsm, command->name));
+        set_owner(fsm, command->name, owner_for_released_certificate(fsm, command->name));
     }
     row_key_of(USER_TAG, command->name, &key);
     vxc_table_del(fsm->table, VXC_DB_CLUSTER, vxc_row_key_slice(&key));
@@ -530,7 +532,7 @@ void vxc_user_query(struct vxc_fsm *fsm, const struct vxc_command *query, struct
         .db = VXC_DB_CLUSTER, .corruption_text = "malformed user", .read = read_row};
 
     vxc_row_key_begin(&source.prefix);
-    vxc_row_key_u8(&source.prefix, USER_TAG);
+    vxc_row_key_append_u8(&source.prefix, USER_TAG);
     vxc_page_read_rows(fsm, &source, query->key, query->b, NULL, result);
 }
 

@@ -60,7 +60,8 @@ struct vxc_grant {
 bool vxc_user_name_is_valid(struct vxc_slice name);
 /* Accepts a user name, or a wildcard name ("*.shop.example"), which is compared literally. */
 bool vxc_certificate_name_is_valid(struct vxc_slice name);
-bool vxc_user_is_revocation(struct vxc_slice name); /* starts with VXC_USER_REVOKED_PREFIX */
+bool vxc_user_name_denotes_revocation(
+    struct vxc_slice name); /* starts with VXC_USER_REVOKED_PREFIX */
 bool vxc_grant_covers_all_namespaces(const struct vxc_grant *grant);
 
 int vxc_grant_encode(const struct vxc_grant *grant, struct vxc_buffer *out);
@@ -88,6 +89,6 @@ struct vxc_store;
 /* Checks whether a stored state has users, even if its format is newer than this release. */
 int vxc_store_has_users(struct vxc_store *store, bool *has_users, struct vxc_error *err);
 /* Counts the user changes that this process has applied. */
-uint64_t vxc_fsm_user_changes(const struct vxc_fsm *fsm);
+uint64_t vxc_fsm_user_change_count(const struct vxc_fsm *fsm);
 
 #endif

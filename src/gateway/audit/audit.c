@@ -16,18 +16,23 @@ enum {
     GRANT_NAME_SIZE_MAX = 128
 };
 
-enum branch { ALWAYS, THEN, ELSE, DESTROYED /* only if a join destroyed ephemeral objects */ };
+enum line_condition {
+    ALWAYS,
+    THEN,
+    ELSE,
+    DESTROYED /* only if a join destroyed ephemeral objects */
+};
 
-struct line {
-    struct line *next;
-    enum branch branch;
+struct audit_line {
+    struct audit_line *next;
+    enum line_condition branch;
     char what[WHAT_SIZE];
     const char *details; /* more fields, each after a space; shares `name`'s allocation */
     char name[];
 };
 
 struct vxc_audit_record {
-    struct line *first, **end;
+    struct audit_line *first, **end;
     char *user;
     char *address;
     const char *source; /* static; NULL = a client */
@@ -39,12 +44,12 @@ struct vxc_audit_record {
 
 /* ---- records ---- */
 
-static void free_record(struct vxc_pending *r)
+static void free_record(struct vxc_pending_request *r)
 {
     struct vxc_audit_record *record = r->audit;
 
     while (record->first != NULL) {
-        struct line *next = record->first->next;
+        struct audit_line *next = record->first->next;
 
         vxc_free(record->first);
         record->first = next;
@@ -55,7 +60,7 @@ static void free_record(struct vxc_pending *r)
     r->audit = NULL;
 }
 
-static int begin_record(struct vxc_pending *r)
+static int begin_record(struct vxc_pending_request *r)
 {
     const struct vxc_caller *caller = r->caller;
     struct vxc_audit_record *record = vxc_calloc(1, sizeof *record);
@@ -75,23 +80,23 @@ static int begin_record(struct vxc_pending *r)
     return 0;
 }
 
-static void set_namespace(struct vxc_pending *r, uint64_t id)
+static void set_namespace(struct vxc_pending_request *r, uint64_t id)
 {
     r->audit->has_namespace = true;
     vxc_audit_format_namespace(r->caller->gateway, id, r->audit->namespace_text);
 }
 
-static int add_line(struct vxc_audit_record *record, enum branch branch, const char *what,
+static int add_line(struct vxc_audit_record *record, enum line_condition branch, const char *what,
                     const char *name, const char *details)
 {
     const size_t name_size = strlen(name) + 1;
     const size_t details_size = strlen(details) + 1;
-    struct line *line = vxc_malloc(sizeof *line + name_size + details_size);
+    struct audit_line *line = vxc_malloc(sizeof *line + name_size + details_size);
 
     if (line == NULL) {
         return VXC_ENOMEM;
     }
-    *line = (struct line){.branch = branch};
+    *line = (struct audit_line){.branch = branch};
     for (size_t i = 0; what[i] != '\0' && i < WHAT_SIZE - 1; i++) {
         /* "map clear" becomes map_clear */
         line->what[i] = what[i] == ' ' || what[i] == '-' ? '_' : what[i];
@@ -106,7 +111,7 @@ static int add_line(struct vxc_audit_record *record, enum branch branch, const c
 /* ---- operator requests ---- */
 
 /* Builds a request's extra fields, on several lines if necessary. */
-struct details {
+struct details_builder {
     struct vxc_audit_record *record;
     const char *what;
     char name[VXC_AUDIT_TEXT_SIZE];
@@ -116,9 +121,9 @@ struct details {
     int rv;
 };
 
-static void append_details(struct details *d, const char *format, ...)
+static void append_details(struct details_builder *d, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
-static void append_details(struct details *d, const char *format, ...)
+static void append_details(struct details_builder *d, const char *format, ...)
 {
     va_list args;
 
@@ -128,7 +133,7 @@ static void append_details(struct details *d, const char *format, ...)
     d->used += strlen(d->text + d->used);
 }
 
-static void end_line(struct details *d)
+static void end_line(struct details_builder *d)
 {
     d->rv = d->rv != 0 ? d->rv : add_line(d->record, ALWAYS, d->what, d->name, d->text);
     d->used = 0;
@@ -178,8 +183,8 @@ static void format_certificate(struct vxc_slice item, char text[DETAILS_SIZE])
 }
 
 /* Appends key="first second". */
-static void put_list(struct details *d, const char *key, struct vxc_list list,
-                     void (*format)(struct vxc_slice item, char text[DETAILS_SIZE]))
+static void append_list_field(struct details_builder *d, const char *key, struct vxc_list list,
+                              void (*format)(struct vxc_slice item, char text[DETAILS_SIZE]))
 {
     enum {
         LIST_OVERHEAD_SIZE = 48
@@ -214,7 +219,7 @@ static void put_list(struct details *d, const char *key, struct vxc_list list,
 }
 
 /* A list that the request leaves unchanged has no field. */
-static void put_user(struct details *d, const struct vxc_msg_user_set *set)
+static void append_user_fields(struct details_builder *d, const struct vxc_msg_user_set *set)
 {
     append_details(d, " tokens_issued=%u", (unsigned)set->tokens.count);
     if ((set->flags & VXC_USER_MUST_BE_NEW) == 0) {
@@ -225,14 +230,14 @@ static void put_user(struct details *d, const struct vxc_msg_user_set *set)
         return; /* the request will fail, and its escaped name may fill the line */
     }
     if ((set->flags & VXC_USER_KEEP_GRANTS) == 0) {
-        put_list(d, "grants", set->grants, format_grant);
+        append_list_field(d, "grants", set->grants, format_grant);
     }
     if ((set->flags & VXC_USER_KEEP_CERTIFICATES) == 0) {
-        put_list(d, "certificates", set->certificates, format_certificate);
+        append_list_field(d, "certificates", set->certificates, format_certificate);
     }
 }
 
-static void put_name(struct details *d, const char *key, struct vxc_slice name)
+static void append_name_field(struct details_builder *d, const char *key, struct vxc_slice name)
 {
     char text[VXC_AUDIT_TEXT_SIZE];
 
@@ -242,20 +247,21 @@ static void put_name(struct details *d, const char *key, struct vxc_slice name)
     }
 }
 
-static void put_session(struct details *d, struct vxc_pending *r, uint64_t session)
+static void append_session_fields(struct details_builder *d, struct vxc_pending_request *r,
+                                  uint64_t session)
 {
     struct vxc_fsm *fsm = r->caller->gateway->options.fsm;
     struct vxc_session_view view;
 
     if (vxc_fsm_session(fsm, session, &view) == 0) {
-        put_name(d, "node_id", view.node_id);
+        append_name_field(d, "node_id", view.node_id);
         set_namespace(r, view.namespace_id);
     }
 }
 
-int vxc_audit_request(struct vxc_pending *r, const struct vxc_message *m)
+int vxc_audit_request(struct vxc_pending_request *r, const struct vxc_message *m)
 {
-    VXC_UNINITIALIZED struct details d;
+    VXC_UNINITIALIZED struct details_builder d;
 
     if (vxc_op_info(vxc_message_op(m->kind))->audit != VXC_AUDIT_REQUEST) {
         return 0;
@@ -263,14 +269,14 @@ int vxc_audit_request(struct vxc_pending *r, const struct vxc_message *m)
     if (begin_record(r) != 0) {
         return VXC_ENOMEM;
     }
-    d = (struct details){.record = r->audit, .what = vxc_message_schema(m->kind)->name};
+    d = (struct details_builder){.record = r->audit, .what = vxc_message_schema(m->kind)->name};
     vxc_audit_format_object(m, d.name);
     switch (m->kind) {
     case VXC_KIND_USER_SET:
-        put_user(&d, &m->user_set);
+        append_user_fields(&d, &m->user_set);
         break;
     case VXC_KIND_SESSION_EXPIRE:
-        put_session(&d, r, m->session_expire.session);
+        append_session_fields(&d, r, m->session_expire.session);
         break;
     case VXC_KIND_NAMESPACE_PRUNE:
         set_namespace(r, r->caller->namespace_id);
@@ -287,7 +293,7 @@ int vxc_audit_request(struct vxc_pending *r, const struct vxc_message *m)
         append_details(&d, " flags=%" PRIu64, (uint64_t)m->site_failover.flags);
         break;
     case VXC_KIND_MEMBER_ADD:
-        put_name(&d, "member_address", m->member_add.address);
+        append_name_field(&d, "member_address", m->member_add.address);
         break;
     default:
         break;
@@ -296,15 +302,16 @@ int vxc_audit_request(struct vxc_pending *r, const struct vxc_message *m)
     return d.rv;
 }
 
-void vxc_audit_set_member(struct vxc_pending *r, uint64_t id)
+void vxc_audit_set_member(struct vxc_pending_request *r, uint64_t id)
 {
     r->audit->member = id;
 }
 
 /* ---- clears and destroys ---- */
 
-static int add_removal(struct vxc_pending *r, uint64_t namespace_id,
-                       const struct vxc_command *command, enum branch branch)
+static int add_line_if_clear_or_destroy(struct vxc_pending_request *r, uint64_t namespace_id,
+                                        const struct vxc_command *command,
+                                        enum line_condition branch)
 {
     const struct vxc_op_info *op = vxc_op_info(command->op);
 
@@ -332,7 +339,7 @@ static bool next_command(struct vxc_slice *rest, struct vxc_command *command)
 }
 
 /* A state sync sets a counter by destroying it and adding to it (sync.c). */
-static bool sets_counter(const struct vxc_command *command, struct vxc_slice rest)
+static bool is_destroy_then_add_of_counter(const struct vxc_command *command, struct vxc_slice rest)
 {
     struct vxc_command next;
 
@@ -341,8 +348,8 @@ static bool sets_counter(const struct vxc_command *command, struct vxc_slice res
 }
 
 /* Ignores a malformed list, which is refused when it is proposed. */
-static int add_removals(struct vxc_pending *r, uint64_t namespace_id, struct vxc_slice list,
-                        enum branch branch)
+static int add_lines_for_command_list(struct vxc_pending_request *r, uint64_t namespace_id,
+                                      struct vxc_slice list, enum line_condition branch)
 {
     struct vxc_command command;
     struct vxc_slice rest;
@@ -353,15 +360,16 @@ static int add_removals(struct vxc_pending *r, uint64_t namespace_id, struct vxc
         return 0;
     }
     while (rv == 0 && next_command(&rest, &command)) {
-        if (branch != ALWAYS || !sets_counter(&command, rest)) {
-            rv = add_removal(r, namespace_id, &command, branch);
+        if (branch != ALWAYS || !is_destroy_then_add_of_counter(&command, rest)) {
+            rv = add_line_if_clear_or_destroy(r, namespace_id, &command, branch);
         }
     }
     return rv;
 }
 
 /* Adds one line per name pattern. Ignores an overlong list, which is rejected when applied. */
-static int add_ephemeral(struct vxc_pending *r, const struct vxc_command *join)
+static int add_ephemeral_destroy_lines(struct vxc_pending_request *r,
+                                       const struct vxc_command *join)
 {
     struct vxc_command pattern = {0};
     struct vxc_slice rest;
@@ -373,26 +381,26 @@ static int add_ephemeral(struct vxc_pending *r, const struct vxc_command *join)
         return 0;
     }
     while (rv == 0 && vxc_list_next(&rest, &pattern.name) == 0) {
-        rv = add_removal(r, join->namespace_id, &pattern, DESTROYED);
+        rv = add_line_if_clear_or_destroy(r, join->namespace_id, &pattern, DESTROYED);
     }
     return rv;
 }
 
-int vxc_audit_command(struct vxc_pending *r, const struct vxc_command *command)
+int vxc_audit_command(struct vxc_pending_request *r, const struct vxc_command *command)
 {
     const uint64_t namespace_id = command->namespace_id;
     int rv;
 
     switch (command->op) {
     case VXC_OP_TRANSACTION:
-        rv = add_removals(r, namespace_id, command->value, THEN);
-        return rv != 0 ? rv : add_removals(r, namespace_id, command->expect, ELSE);
+        rv = add_lines_for_command_list(r, namespace_id, command->value, THEN);
+        return rv != 0 ? rv : add_lines_for_command_list(r, namespace_id, command->expect, ELSE);
     case VXC_OP_STATE_SYNC:
-        return add_removals(r, namespace_id, command->value, ALWAYS);
+        return add_lines_for_command_list(r, namespace_id, command->value, ALWAYS);
     case VXC_OP_NODE_JOIN:
-        return add_ephemeral(r, command);
+        return add_ephemeral_destroy_lines(r, command);
     default:
-        return add_removal(r, namespace_id, command, ALWAYS);
+        return add_line_if_clear_or_destroy(r, namespace_id, command, ALWAYS);
     }
 }
 
@@ -404,7 +412,7 @@ static const char *result_name(int code)
 }
 
 /* Whether the user, session or namespace existed before the request. */
-static const char *found_field(uint16_t kind, const struct vxc_result *result)
+static const char *format_found_field(uint16_t kind, const struct vxc_result *result)
 {
     if (result->code != 0 ||
         (kind != VXC_KIND_USER_SET && kind != VXC_KIND_USER_REMOVE &&
@@ -415,7 +423,7 @@ static const char *found_field(uint16_t kind, const struct vxc_result *result)
     return result->found != (kind == VXC_KIND_USER_SET) ? " found=yes" : " found=no";
 }
 
-static void log_line(const struct vxc_pending *r, const struct line *line,
+static void log_line(const struct vxc_pending_request *r, const struct audit_line *line,
                      const struct vxc_result *result)
 {
     const struct vxc_audit_record *record = r->audit;
@@ -429,7 +437,7 @@ static void log_line(const struct vxc_pending *r, const struct line *line,
     }
     (void)snprintf(member, sizeof member, "%" PRIu64, record->member);
     (void)snprintf(rest, sizeof rest, "%sindex=%" PRIu64 "%s%s%s%s", namespace_text,
-                   result->code == 0 ? result->index : 0, found_field(r->kind, result),
+                   result->code == 0 ? result->index : 0, format_found_field(r->kind, result),
                    line->details, record->source != NULL ? " source=" : "",
                    record->source != NULL ? record->source : "");
     vxc_logger_audit(r->caller->gateway->options.logger,
@@ -441,7 +449,7 @@ static void log_line(const struct vxc_pending *r, const struct line *line,
 
 /* Only a namespace prune's first request is logged. Clients can forge cursors, so a connection's
  * first one in a namespace is always logged. */
-static bool begins_prune(struct vxc_caller *caller, bool has_cursor)
+static bool note_prune_step_is_first(struct vxc_caller *caller, bool has_cursor)
 {
     const bool begins = !has_cursor || caller->pruned_namespace_id != caller->namespace_id;
 
@@ -449,19 +457,19 @@ static bool begins_prune(struct vxc_caller *caller, bool has_cursor)
     return begins;
 }
 
-void vxc_audit_result(struct vxc_pending *r, const struct vxc_result *result)
+void vxc_audit_result(struct vxc_pending_request *r, const struct vxc_result *result)
 {
-    const enum branch skipped = result->found ? ELSE : THEN;
+    const enum line_condition skipped = result->found ? ELSE : THEN;
 
     if (r->audit == NULL) {
         return;
     }
     if (r->kind == VXC_KIND_NAMESPACE_PRUNE && result->code == 0 &&
-        !begins_prune(r->caller, r->audit->has_cursor)) {
+        !note_prune_step_is_first(r->caller, r->audit->has_cursor)) {
         free_record(r);
         return;
     }
-    for (const struct line *line = r->audit->first; line != NULL; line = line->next) {
+    for (const struct audit_line *line = r->audit->first; line != NULL; line = line->next) {
         if (line->branch == DESTROYED ? result->token != 0 || result->code == VXC_EUNKNOWN
                                       : result->code != 0 || line->branch != skipped) {
             log_line(r, line, result);
@@ -470,7 +478,7 @@ void vxc_audit_result(struct vxc_pending *r, const struct vxc_result *result)
     free_record(r);
 }
 
-void vxc_audit_abandon(struct vxc_pending *r)
+void vxc_audit_abandoned_request(struct vxc_pending_request *r)
 {
     const struct vxc_result result = {.code =
                                           r->state == VXC_PENDING_REFUSED ? r->code : VXC_EUNKNOWN};
@@ -482,7 +490,7 @@ void vxc_audit_abandon(struct vxc_pending *r)
 
 /* A listing is logged once, not per page. Clients can forge cursors, so a connection's first page
  * is always logged. */
-static bool begins_listing(bool *has_listed, bool has_cursor)
+static bool note_page_is_first(bool *has_listed, bool has_cursor)
 {
     const bool begins = !*has_listed || !has_cursor;
 
@@ -494,9 +502,10 @@ static bool is_audited(struct vxc_caller *caller, const struct vxc_message *m, i
 {
     switch (m->kind) {
     case VXC_KIND_DUMP:
-        return code != 0 || begins_listing(&caller->has_dumped, m->dump.cursor.present);
+        return code != 0 || note_page_is_first(&caller->has_dumped, m->dump.cursor.present);
     case VXC_KIND_USER_LIST:
-        return code != 0 || begins_listing(&caller->has_listed_users, m->user_list.cursor.present);
+        return code != 0 ||
+               note_page_is_first(&caller->has_listed_users, m->user_list.cursor.present);
     case VXC_KIND_SNAPSHOT_GET:
     case VXC_KIND_SNAPSHOT_READ: /* the same connection's snapshot_begin was logged */
         return code != 0 && code != VXC_EBUSY;

@@ -21,7 +21,7 @@ struct vxc_caller;
 struct vxc_command;
 struct vxc_gateway;
 struct vxc_message;
-struct vxc_pending;
+struct vxc_pending_request;
 struct vxc_result;
 
 enum {
@@ -39,15 +39,15 @@ enum {
 /* ---- writes ---- */
 
 /* Starts an audit record if the message needs admin or operator permission. 0 or VXC_ENOMEM. */
-int vxc_audit_request(struct vxc_pending *request, const struct vxc_message *message);
+int vxc_audit_request(struct vxc_pending_request *request, const struct vxc_message *message);
 /* Starts an audit record if the command clears or destroys objects. 0 or VXC_ENOMEM. */
-int vxc_audit_command(struct vxc_pending *request, const struct vxc_command *command);
+int vxc_audit_command(struct vxc_pending_request *request, const struct vxc_command *command);
 /* Logs this member id, which the node has chosen, as the request's object. */
-void vxc_audit_set_member(struct vxc_pending *request, uint64_t id);
+void vxc_audit_set_member(struct vxc_pending_request *request, uint64_t id);
 /* Logs and frees the record, if the request has one. */
-void vxc_audit_result(struct vxc_pending *request, const struct vxc_result *result);
+void vxc_audit_result(struct vxc_pending_request *request, const struct vxc_result *result);
 /* Logs and frees the record of a refused or abandoned request. */
-void vxc_audit_abandon(struct vxc_pending *request);
+void vxc_audit_abandoned_request(struct vxc_pending_request *request);
 
 /* ---- reads ---- */
 
@@ -66,8 +66,8 @@ void vxc_audit_denied(struct vxc_caller *caller, const struct vxc_message *messa
 void vxc_audit_hello(struct vxc_caller *caller, const struct vxc_message *message);
 void vxc_audit_disconnect(struct vxc_caller *caller);
 /* Logs a refused resume or an exceeded user limit. `session` may be 0. */
-void vxc_audit_refused(struct vxc_caller *caller, uint16_t kind, uint64_t session, int code,
-                       const char *cause);
+void vxc_audit_resume_or_limit_refusal(struct vxc_caller *caller, uint16_t kind, uint64_t session,
+                                       int code, const char *cause);
 /* Logs the suppressed denials of clients whose last line is a second old. Called in each turn. */
 void vxc_audit_turn(struct vxc_gateway *gateway, uint64_t now_ms);
 /* Logs all suppressed denials and frees the counters. */

@@ -33,8 +33,8 @@ struct denial {
 };
 
 /* A client's denial counter. Clients beyond the limits share one whose group or variant is "*". */
-struct vxc_audit_client {
-    struct vxc_audit_client *next;
+struct vxc_denial_counter {
+    struct vxc_denial_counter *next;
     bool is_authenticated;
     char group[VXC_USER_NAME_SIZE_MAX + 1];   /* the user if authenticated, else the host */
     char variant[VXC_USER_NAME_SIZE_MAX + 1]; /* the host if authenticated, else the user */
@@ -64,17 +64,17 @@ static void log_denial(const struct vxc_gateway *g, const struct denial *d, uint
 
 /* ---- counters ---- */
 
-struct counter_totals {
+struct denial_counter_usage {
     unsigned clients;  /* counters with the same is_authenticated */
     unsigned variants; /* counters in the same group */
 };
 
-static struct vxc_audit_client *find_counter(const struct vxc_gateway *g, bool is_authenticated,
-                                             const char *group, const char *variant,
-                                             struct counter_totals *totals)
+static struct vxc_denial_counter *find_counter(const struct vxc_gateway *g, bool is_authenticated,
+                                               const char *group, const char *variant,
+                                               struct denial_counter_usage *totals)
 {
-    *totals = (struct counter_totals){0};
-    for (struct vxc_audit_client *c = g->denied; c != NULL; c = c->next) {
+    *totals = (struct denial_counter_usage){0};
+    for (struct vxc_denial_counter *c = g->denied; c != NULL; c = c->next) {
         if (c->is_authenticated != is_authenticated) {
             continue;
         }
@@ -90,15 +90,15 @@ static struct vxc_audit_client *find_counter(const struct vxc_gateway *g, bool i
 }
 
 /* Returns NULL if out of memory. */
-static struct vxc_audit_client *find_or_add_counter(struct vxc_gateway *g, bool is_authenticated,
-                                                    const char *user, const char *address)
+static struct vxc_denial_counter *find_or_add_counter(struct vxc_gateway *g, bool is_authenticated,
+                                                      const char *user, const char *address)
 {
     const char *port = strrchr(address, ':');
     char host[ADDRESS_SIZE];
     const char *group = is_authenticated ? user : host;
     const char *variant = is_authenticated ? host : user;
-    struct vxc_audit_client *c;
-    struct counter_totals totals;
+    struct vxc_denial_counter *c;
+    struct denial_counter_usage totals;
 
     (void)snprintf(host, sizeof host, "%.*s",
                    (int)(port != NULL ? (size_t)(port - address) : strlen(address)), address);
@@ -125,10 +125,10 @@ static struct vxc_audit_client *find_or_add_counter(struct vxc_gateway *g, bool 
  * counters. */
 static void flush_counters(struct vxc_gateway *g, uint64_t now_ms, uint64_t quiet_ms)
 {
-    struct vxc_audit_client **at = &g->denied;
+    struct vxc_denial_counter **at = &g->denied;
 
     while (*at != NULL) {
-        struct vxc_audit_client *c = *at;
+        struct vxc_denial_counter *c = *at;
 
         if (now_ms - c->rate_limit.logged_ms < quiet_ms) {
             at = &c->next;
@@ -190,8 +190,8 @@ static void fill_denial(const struct vxc_gateway *g, const struct denial_context
 
 static void record_denial(struct vxc_gateway *g, const struct denial_context *x, const char *name)
 {
-    struct vxc_audit_client *c = find_or_add_counter(g, x->is_authenticated, x->user, x->address);
-    struct vxc_audit_client uncounted = {0};
+    struct vxc_denial_counter *c = find_or_add_counter(g, x->is_authenticated, x->user, x->address);
+    struct vxc_denial_counter uncounted = {0};
     uint64_t suppressed = 0;
 
     c = c != NULL ? c : &uncounted;
@@ -201,7 +201,8 @@ static void record_denial(struct vxc_gateway *g, const struct denial_context *x,
     }
 }
 
-static struct denial_context context_of(const struct vxc_caller *caller, uint16_t kind, int code)
+static struct denial_context denial_context_of(const struct vxc_caller *caller, uint16_t kind,
+                                               int code)
 {
     return (struct denial_context){
         .user = vxc_identity_name(caller),
@@ -220,7 +221,7 @@ static struct denial_context context_of(const struct vxc_caller *caller, uint16_
 void vxc_audit_denied(struct vxc_caller *caller, const struct vxc_message *m,
                       struct vxc_slice object)
 {
-    struct denial_context x = context_of(caller, m->kind, VXC_EDENIED);
+    struct denial_context x = denial_context_of(caller, m->kind, VXC_EDENIED);
     char name[VXC_AUDIT_TEXT_SIZE];
 
     if (m->kind == VXC_KIND_HELLO || m->kind == VXC_KIND_USE_NAMESPACE) {
@@ -261,11 +262,11 @@ void vxc_audit_disconnect(struct vxc_caller *caller)
     }
 }
 
-void vxc_audit_refused(struct vxc_caller *caller, uint16_t kind, uint64_t session, int code,
-                       const char *cause)
+void vxc_audit_resume_or_limit_refusal(struct vxc_caller *caller, uint16_t kind, uint64_t session,
+                                       int code, const char *cause)
 {
     struct vxc_gateway *g = caller->gateway;
-    struct denial_context x = context_of(caller, kind, code);
+    struct denial_context x = denial_context_of(caller, kind, code);
     struct vxc_session_view view;
     char name[24] = "-";
 

@@ -60,7 +60,7 @@ static bool is_object_field(const struct vxc_field_schema *field)
     return false;
 }
 
-static bool decode_first(struct vxc_list list, struct vxc_message *operation)
+static bool decode_first_operation(struct vxc_list list, struct vxc_message *operation)
 {
     struct vxc_slice payload;
     uint16_t kind;
@@ -70,19 +70,19 @@ static bool decode_first(struct vxc_list list, struct vxc_message *operation)
 }
 
 /* Returns false unless the request has nested operations. */
-static bool first_operation(const struct vxc_message *m, struct vxc_message *operation)
+static bool find_first_nested_operation(const struct vxc_message *m, struct vxc_message *operation)
 {
     if (m->kind == VXC_KIND_FENCED_WRITE) {
-        return decode_first(m->fenced_write.write, operation);
+        return decode_first_operation(m->fenced_write.write, operation);
     }
     return m->kind == VXC_KIND_TRANSACTION &&
-           (decode_first(m->transaction.then_operations, operation) ||
-            decode_first(m->transaction.else_operations, operation) ||
-            decode_first(m->transaction.compares, operation));
+           (decode_first_operation(m->transaction.then_operations, operation) ||
+            decode_first_operation(m->transaction.else_operations, operation) ||
+            decode_first_operation(m->transaction.compares, operation));
 }
 
-static void put_field(const struct vxc_message *m, const struct vxc_field_schema *field,
-                      char text[VXC_AUDIT_TEXT_SIZE])
+static void format_message_field(const struct vxc_message *m, const struct vxc_field_schema *field,
+                                 char text[VXC_AUDIT_TEXT_SIZE])
 {
     const char *at = (const char *)&m->join + field->offset;
     struct vxc_slice name;
@@ -109,14 +109,14 @@ void vxc_audit_format_object(const struct vxc_message *m, char text[VXC_AUDIT_TE
     const struct vxc_message_schema *schema;
     struct vxc_message operation;
 
-    if (first_operation(m, &operation)) {
+    if (find_first_nested_operation(m, &operation)) {
         m = &operation;
     }
     memcpy(text, "-", sizeof "-");
     schema = vxc_message_schema(m->kind);
     for (uint16_t i = 0; i < schema->fields_count; i++) {
         if (is_object_field(&schema->fields[i])) {
-            put_field(m, &schema->fields[i], text);
+            format_message_field(m, &schema->fields[i], text);
             return;
         }
     }

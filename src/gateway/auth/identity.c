@@ -43,7 +43,7 @@ static void forget_user(struct vxc_caller *caller)
     caller->refusal = NULL;
 }
 
-static void add_to_access_list(struct vxc_caller *caller)
+static void track_for_user_changes(struct vxc_caller *caller)
 {
     if (!caller->in_access_list) {
         caller->in_access_list = true;
@@ -52,7 +52,7 @@ static void add_to_access_list(struct vxc_caller *caller)
 }
 
 /* The log index of the last change to the caller's user; 0 = no such user. */
-static uint64_t user_index(const struct vxc_caller *caller)
+static uint64_t user_last_change_index(const struct vxc_caller *caller)
 {
     struct vxc_user_view view;
 
@@ -83,12 +83,12 @@ static void set_user(struct vxc_caller *caller, struct vxc_slice name, const cha
     }
     caller->user = copy;
     caller->refusal = refusal;
-    caller->user_index = user_index(caller);
-    add_to_access_list(caller);
+    caller->user_index = user_last_change_index(caller);
+    track_for_user_changes(caller);
     if (refusal != NULL) {
-        vxc_denied_add(caller);
+        vxc_denied_start_close_timer(caller);
     } else if (!vxc_permissions_are_none(caller)) {
-        vxc_denied_remove(caller);
+        vxc_denied_stop_close_timer(caller);
     }
 }
 
@@ -161,7 +161,7 @@ static bool name_equals(struct vxc_slice name, const char *text)
     return text != NULL && vxc_slice_equal(name, vxc_slice_of_string(text));
 }
 
-static bool has_name(const char *names, struct vxc_slice wanted)
+static bool name_list_contains(const char *names, struct vxc_slice wanted)
 {
     struct vxc_slice name;
 
@@ -174,7 +174,8 @@ static bool has_name(const char *names, struct vxc_slice wanted)
 }
 
 /* Returns the user to which a certificate name is assigned, or else the user of that name. */
-static struct vxc_certificate_owner owner_of(const struct vxc_gateway *g, struct vxc_slice name)
+static struct vxc_certificate_owner user_of_certificate_name(const struct vxc_gateway *g,
+                                                             struct vxc_slice name)
 {
     struct vxc_certificate_owner owner = {0};
     struct vxc_user_view view;
@@ -186,12 +187,12 @@ static struct vxc_certificate_owner owner_of(const struct vxc_gateway *g, struct
         (name_equals(name, g->options.client_name) || vxc_gateway_find_user(g, name, &view))) {
         owner.user = name;
     }
-    return vxc_user_is_revocation(owner.user) ? (struct vxc_certificate_owner){0} : owner;
+    return vxc_user_name_denotes_revocation(owner.user) ? (struct vxc_certificate_owner){0} : owner;
 }
 
 /* Maps a certificate's names to the administrator or one user. A name removed from a user still
  * counts for it, so that the removal cannot hand the certificate to another user. */
-static struct identity identity_of_names(const struct vxc_gateway *g, const char *names)
+static struct identity identity_of_certificate_names(const struct vxc_gateway *g, const char *names)
 {
     const char *rest = names;
     const struct vxc_slice first = next_name(&rest);
@@ -199,11 +200,11 @@ static struct identity identity_of_names(const struct vxc_gateway *g, const char
     struct vxc_slice name;
 
     if (g->options.admin_name != NULL &&
-        has_name(names, vxc_slice_of_string(g->options.admin_name))) {
+        name_list_contains(names, vxc_slice_of_string(g->options.admin_name))) {
         return (struct identity){.is_admin = true};
     }
     for (rest = names; (name = next_name(&rest)).size > 0;) {
-        const struct vxc_certificate_owner candidate = owner_of(g, name);
+        const struct vxc_certificate_owner candidate = user_of_certificate_name(g, name);
 
         if (candidate.user.size > 0 && owner.user.size > 0 &&
             !vxc_slice_equal(candidate.user, owner.user)) {
@@ -222,7 +223,7 @@ static struct identity identity_of_names(const struct vxc_gateway *g, const char
     /* The nodes' certificate name grants only what every user has, so falling back to it cannot
      * escalate privileges. */
     if (g->options.node_name != NULL &&
-        has_name(names, vxc_slice_of_string(g->options.node_name)) &&
+        name_list_contains(names, vxc_slice_of_string(g->options.node_name)) &&
         (owner.user.size == 0 || name_equals(owner.user, g->options.node_name))) {
         return (struct identity){.user = vxc_slice_of_string(g->options.node_name)};
     }
@@ -242,7 +243,7 @@ static bool is_certificate_revoked(const struct vxc_caller *caller)
 
     return vxc_gateway_has_state(caller->gateway) && c != NULL &&
            (vxc_fsm_user(fsm, vxc_slice_of_string(c->revocation_user), &view) == 0 ||
-            vxc_user_is_revocation(
+            vxc_user_name_denotes_revocation(
                 vxc_fsm_certificate_owner(fsm, vxc_slice_of_string(c->key_name)).user));
 }
 
@@ -258,7 +259,7 @@ static struct identity identity_of_certificate(const struct vxc_caller *caller)
     }
     return c->problem[0] != '\0'
                ? (struct identity){.user = next_name(&names), .refusal = c->problem}
-               : identity_of_names(caller->gateway, names);
+               : identity_of_certificate_names(caller->gateway, names);
 }
 
 /* ---- connection life cycle ---- */
@@ -283,7 +284,7 @@ static void authenticate_certificate(struct vxc_caller *caller,
     memcpy(c->names, certificate->names, names_size);
     caller->certificate = c;
     caller->is_certificate_revoked = is_certificate_revoked(caller);
-    add_to_access_list(caller);
+    track_for_user_changes(caller);
     identity = identity_of_certificate(caller);
     caller->is_admin = identity.is_admin;
     if (!identity.is_admin) {
@@ -297,14 +298,14 @@ static void deny_if_unprivileged(struct vxc_caller *caller)
 {
     if (!vxc_conn_is_local(caller->conn) && vxc_permissions_are_none(caller) &&
         !name_equals(vxc_slice_of_string(caller->user), caller->gateway->options.node_name)) {
-        vxc_denied_add(caller);
+        vxc_denied_start_close_timer(caller);
     }
 }
 
 void vxc_identity_authenticate(struct vxc_caller *caller)
 {
     const struct vxc_gateway *g = caller->gateway;
-    const char *user_name = vxc_conn_acts_as(caller->conn);
+    const char *user_name = vxc_conn_acting_user(caller->conn);
     struct vxc_client_certificate certificate = {.problem = ""};
 
     if (user_name != NULL) {
@@ -317,10 +318,10 @@ void vxc_identity_authenticate(struct vxc_caller *caller)
             caller, vxc_slice(NULL, 0),
             "authentication required: use a client certificate (--tls) or a token (--token-file)");
     }
-    caller->legacy_levels = vxc_levels_by_name(caller, vxc_slice(NULL, 0));
+    caller->legacy_levels = vxc_permissions_by_namespace_name(caller, vxc_slice(NULL, 0));
     caller->levels = caller->legacy_levels; /* until it selects another namespace */
     deny_if_unprivileged(caller);
-    vxc_slot_take(caller);
+    vxc_connection_slot_take(caller);
 }
 
 void vxc_identity_on_hello(struct vxc_caller *caller, struct vxc_slice token)
@@ -332,13 +333,14 @@ void vxc_identity_on_hello(struct vxc_caller *caller, struct vxc_slice token)
         caller->has_token = true;
         authenticate_token(caller, token);
         deny_if_unprivileged(caller);
-        vxc_slot_take(caller);
-        caller->legacy_levels = vxc_levels_by_name(caller, vxc_slice(NULL, 0));
+        vxc_connection_slot_take(caller);
+        caller->legacy_levels = vxc_permissions_by_namespace_name(caller, vxc_slice(NULL, 0));
         /* No permission of the previous identity remains, even if this hello fails. */
-        caller->levels = caller->namespace_id == VXC_NAMESPACE_NONE
-                             ? vxc_levels_by_name(caller, vxc_slice(caller->namespace_name,
-                                                                    caller->namespace_name_size))
-                             : vxc_levels_by_id(caller, caller->namespace_id);
+        caller->levels =
+            caller->namespace_id == VXC_NAMESPACE_NONE
+                ? vxc_permissions_by_namespace_name(
+                      caller, vxc_slice(caller->namespace_name, caller->namespace_name_size))
+                : vxc_permissions_by_namespace_id(caller, caller->namespace_id);
         if (!is_same_user || caller->refusal != NULL) {
             /* the client must resume under the new identity */
             vxc_lease_detach(caller);
@@ -354,8 +356,8 @@ const char *vxc_identity_name(const struct vxc_caller *caller)
 
 void vxc_identity_disconnect(struct vxc_caller *caller)
 {
-    vxc_slot_release(caller);
-    vxc_denied_remove(caller);
+    vxc_connection_slot_release(caller);
+    vxc_denied_stop_close_timer(caller);
     if (caller->in_access_list) {
         caller->in_access_list = false;
         LIST_REMOVE(caller, access_link);
@@ -376,7 +378,7 @@ bool vxc_identity_depends_on(const struct vxc_caller *caller, struct vxc_slice n
 
     return name_equals(name, caller->user) ||
            (c != NULL && (name_equals(name, c->revocation_user) || name_equals(name, c->key_name) ||
-                          (!caller->has_token && has_name(c->names, name))));
+                          (!caller->has_token && name_list_contains(c->names, name))));
 }
 
 const char *vxc_identity_change_reason(const struct vxc_caller *caller)
@@ -386,7 +388,7 @@ const char *vxc_identity_change_reason(const struct vxc_caller *caller)
                    ? "the client certificate is no longer revoked; reconnect"
                    : "the client certificate was revoked";
     }
-    if (caller->user != NULL && user_index(caller) != caller->user_index) {
+    if (caller->user != NULL && user_last_change_index(caller) != caller->user_index) {
         return "the authenticated user was modified; reconnect";
     }
     if (caller->certificate != NULL && !caller->has_token) {
@@ -413,7 +415,7 @@ bool vxc_identity_change_widens_access(const struct vxc_gateway *g, const struct
     }
     generic = vxc_slice_of_string(g->options.client_name);
     if (vxc_fsm_user(g->options.fsm, user, &view) != 0 ||
-        !vxc_slice_equal(owner_of(g, generic).user, user)) {
+        !vxc_slice_equal(user_of_certificate_name(g, generic).user, user)) {
         return false;
     }
     if (is_removal) {

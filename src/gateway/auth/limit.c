@@ -36,8 +36,8 @@ void vxc_limit_fill_usage(const struct vxc_gateway *g, struct vxc_limit_view *vi
     }
 }
 
-static bool user_limit(const struct vxc_caller *caller, enum vxc_resource resource,
-                       struct vxc_limit_view *view)
+static bool find_user_limit(const struct vxc_caller *caller, enum vxc_resource resource,
+                            struct vxc_limit_view *view)
 {
     const struct vxc_gateway *g = caller->gateway;
 
@@ -53,15 +53,15 @@ static bool has_free_slot(const struct vxc_caller *caller)
 {
     struct vxc_limit_view view;
 
-    return !user_limit(caller, VXC_RESOURCE_USER_CONNECTIONS, &view) || view.used < view.limit;
+    return !find_user_limit(caller, VXC_RESOURCE_USER_CONNECTIONS, &view) || view.used < view.limit;
 }
 
-static void set_excess(struct vxc_caller *caller, bool is_excess)
+static void set_exceeds_connection_limit(struct vxc_caller *caller, bool is_excess)
 {
     if (is_excess) {
-        vxc_denied_add(caller);
+        vxc_denied_start_close_timer(caller);
     } else if (caller->slot.is_excess && caller->refusal == NULL && !caller->is_outdated) {
-        vxc_denied_remove(caller);
+        vxc_denied_stop_close_timer(caller);
     }
     caller->slot.is_excess = is_excess;
 }
@@ -83,7 +83,7 @@ static void occupy_slot(struct vxc_caller *caller)
     }
     user->taken++;
     caller->slot.user = user;
-    set_excess(caller, false);
+    set_exceeds_connection_limit(caller, false);
 }
 
 static void vacate_slot(struct vxc_caller *caller)
@@ -97,36 +97,36 @@ static void vacate_slot(struct vxc_caller *caller)
     caller->slot.user = NULL;
 }
 
-void vxc_slot_release(struct vxc_caller *caller)
+void vxc_connection_slot_release(struct vxc_caller *caller)
 {
     vacate_slot(caller);
-    set_excess(caller, false);
+    set_exceeds_connection_limit(caller, false);
 }
 
 /* A failed authentication must not use up the slots of the user that it names. Connections within
  * the process, such as those of the admin port, are not counted either. */
-static bool is_counted(const struct vxc_caller *caller)
+static bool counts_toward_connection_limit(const struct vxc_caller *caller)
 {
     return caller->user != NULL && caller->refusal == NULL && !caller->is_outdated &&
            !vxc_conn_is_local(caller->conn);
 }
 
-void vxc_slot_take(struct vxc_caller *caller)
+void vxc_connection_slot_take(struct vxc_caller *caller)
 {
-    if (is_counted(caller) && caller->slot.user != NULL &&
+    if (counts_toward_connection_limit(caller) && caller->slot.user != NULL &&
         caller->slot.user == find_user(caller->gateway, vxc_slice_of_string(caller->user))) {
         return;
     }
     vacate_slot(caller);
-    if (is_counted(caller) && has_free_slot(caller)) {
+    if (counts_toward_connection_limit(caller) && has_free_slot(caller)) {
         occupy_slot(caller);
     } else {
-        set_excess(caller, is_counted(caller));
+        set_exceeds_connection_limit(caller, counts_toward_connection_limit(caller));
     }
 }
 
 /* Returns the session that the request resumes or rejoins; 0 = none, or a wrong secret. */
-static uint64_t continued_session(struct vxc_fsm *fsm, const struct vxc_message *m)
+static uint64_t session_resumed_by_request(struct vxc_fsm *fsm, const struct vxc_message *m)
 {
     struct vxc_session_view view;
 
@@ -152,14 +152,14 @@ static bool resumes_expired_session(struct vxc_fsm *fsm, const struct vxc_messag
 }
 
 /* Moves the slot of the session's oldest connection of the same user to the caller. */
-static bool inherit_slot(struct vxc_caller *caller, uint64_t session)
+static bool take_slot_of_previous_connection(struct vxc_caller *caller, uint64_t session)
 {
     const struct vxc_lease *lease = vxc_lease_find(caller->gateway, session);
     const struct vxc_user_slots *user =
         find_user(caller->gateway, vxc_slice_of_string(caller->user));
     struct vxc_caller *oldest = NULL;
 
-    if (lease == NULL || vxc_lease_supersedes(lease, caller)) {
+    if (lease == NULL || vxc_lease_supersedes_connection(lease, caller)) {
         return false;
     }
     for (struct vxc_caller *c = lease->callers; c != NULL; c = c->next_in_lease) {
@@ -168,23 +168,23 @@ static bool inherit_slot(struct vxc_caller *caller, uint64_t session)
     if (oldest != NULL) {
         occupy_slot(caller);
         vacate_slot(oldest);
-        set_excess(oldest, true);
+        set_exceeds_connection_limit(oldest, true);
     }
     return oldest != NULL;
 }
 
-bool vxc_slot_admit(struct vxc_caller *caller, const struct vxc_frame *frame,
-                    const struct vxc_message *m)
+bool vxc_connection_slot_admit_excess(struct vxc_caller *caller, const struct vxc_frame *frame,
+                                      const struct vxc_message *m)
 {
     uint64_t session;
 
-    vxc_slot_take(caller);
+    vxc_connection_slot_take(caller);
     if (!caller->slot.is_excess || vxc_message_has_trait(m->kind, VXC_TRAIT_UNLIMITED) ||
         resumes_expired_session(caller->gateway->options.fsm, m)) {
         return true;
     }
-    session = continued_session(caller->gateway->options.fsm, m);
-    if (session != 0 && inherit_slot(caller, session)) {
+    session = session_resumed_by_request(caller->gateway->options.fsm, m);
+    if (session != 0 && take_slot_of_previous_connection(caller, session)) {
         return true;
     }
     /* Without VXC_FEATURE_RESUME_LIMIT, a client abandons its session unless the error is
@@ -200,7 +200,7 @@ bool vxc_slot_admit(struct vxc_caller *caller, const struct vxc_frame *frame,
 /* ---- errors ---- */
 
 /* Bytes of the name to show, without splitting a character. */
-static int shown_size(struct vxc_slice name)
+static int truncated_name_size(struct vxc_slice name)
 {
     size_t size = name.size < NAME_SHOWN_MAX ? name.size : NAME_SHOWN_MAX;
 
@@ -226,7 +226,7 @@ static bool explain_namespace_limit(const struct vxc_caller *caller, uint16_t ki
                    " bytes and this write does not fit: delete data, or raise the limit with vxc "
                    "limit set namespace-bytes",
                    view.name.size > 0 ? "namespace \"" : "the default namespace",
-                   shown_size(view.name), (const char *)view.name.data,
+                   truncated_name_size(view.name), (const char *)view.name.data,
                    view.name.size > 0 ? "\"" : "", view.used, view.limit);
     return true;
 }
@@ -236,7 +236,7 @@ static bool explain_user_limit(const struct vxc_caller *caller, enum vxc_resourc
 {
     struct vxc_limit_view view;
 
-    if (!user_limit(caller, resource, &view)) {
+    if (!find_user_limit(caller, resource, &view)) {
         return false;
     }
     (void)snprintf(buffer, size,
@@ -267,7 +267,7 @@ const char *vxc_limit_explain(struct vxc_caller *caller, uint16_t kind, const ch
     if (resource == VXC_RESOURCE_NAMESPACE_BYTES) {
         return explain_namespace_limit(caller, kind, buffer, size) ? buffer : text;
     }
-    vxc_audit_refused(caller, kind, 0, VXC_ELIMIT, vxc_resource_name(resource));
+    vxc_audit_resume_or_limit_refusal(caller, kind, 0, VXC_ELIMIT, vxc_resource_name(resource));
     return explain_user_limit(caller, resource, buffer, size) ? buffer : text;
 }
 

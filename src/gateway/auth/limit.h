@@ -15,22 +15,22 @@ struct vxc_caller;
 struct vxc_user_slots;
 
 /* A connection's place in its user's connection limit; zero-initialized. */
-struct vxc_slot {
+struct vxc_connection_slot {
     struct vxc_user_slots *user; /* NULL = holds no slot */
     bool is_excess;
 };
 
-struct vxc_slots {
+struct vxc_connection_slots {
     struct vxc_user_slots *users; /* users with connections, hashed by name */
     uint64_t rejections_total[VXC_RESOURCE_END];
 };
 
 /* Takes a slot for the caller's current identity, and releases any previous one. */
-void vxc_slot_take(struct vxc_caller *caller);
-void vxc_slot_release(struct vxc_caller *caller);
+void vxc_connection_slot_take(struct vxc_caller *caller);
+void vxc_connection_slot_release(struct vxc_caller *caller);
 /* Checks a request on an excess connection. Returns false after rejecting it. */
-bool vxc_slot_admit(struct vxc_caller *caller, const struct vxc_frame *frame,
-                    const struct vxc_message *message);
+bool vxc_connection_slot_admit_excess(struct vxc_caller *caller, const struct vxc_frame *frame,
+                                      const struct vxc_message *message);
 
 /* If `text` is a tenant limit error, counts and audits it, and returns a message with the name and
  * usage, written to `buffer`. Otherwise returns `text`. */

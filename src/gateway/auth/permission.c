@@ -15,12 +15,12 @@ enum { TEXT_SIZE_MAX = 512, NAMESPACE_SHOWN_MAX = 100 };
 
 /* ---- grants ---- */
 
-struct grants {
+struct grant_iterator {
     struct vxc_slice rest;
     uint32_t count;
 };
 
-static bool next_grant(struct grants *grants, struct vxc_grant *grant)
+static bool next_grant(struct grant_iterator *grants, struct vxc_grant *grant)
 {
     struct vxc_slice item;
 
@@ -32,9 +32,9 @@ static bool next_grant(struct grants *grants, struct vxc_grant *grant)
 }
 
 /* Empty if authentication failed or the user does not exist. */
-static struct grants grants_of(const struct vxc_caller *caller)
+static struct grant_iterator grants_of(const struct vxc_caller *caller)
 {
-    struct grants grants = {.count = 0};
+    struct grant_iterator grants = {.count = 0};
     struct vxc_user_view view;
 
     if (caller->refusal == NULL &&
@@ -67,7 +67,7 @@ static bool grant_covers_namespace(struct vxc_fsm *fsm, const struct vxc_grant *
     return found.code == 0 && found.found && (uint64_t)found.number == ns->id;
 }
 
-static void add_grant(struct vxc_levels *levels, const struct vxc_grant *grant)
+static void add_grant(struct vxc_permission_levels *levels, const struct vxc_grant *grant)
 {
     if (grant->prefix.size == 0) {
         levels->namespace_wide |= vxc_level_bits(grant->level);
@@ -77,14 +77,14 @@ static void add_grant(struct vxc_levels *levels, const struct vxc_grant *grant)
 }
 
 /* The caller's levels without any grants. */
-static struct vxc_levels base_levels(const struct vxc_caller *caller)
+static struct vxc_permission_levels levels_without_grants(const struct vxc_caller *caller)
 {
     const struct vxc_gateway_options *o = &caller->gateway->options;
     /* A valid token implies a nonzero user_index, which excludes token users. */
     const bool is_generic_client =
         caller->user_index == 0 && caller->certificate != NULL && !o->require_auth &&
         caller->user != NULL && o->client_name != NULL && strcmp(caller->user, o->client_name) == 0;
-    struct vxc_levels levels = {0};
+    struct vxc_permission_levels levels = {0};
 
     if (caller->user == NULL) {
         levels.namespace_wide = VXC_PERMISSIONS_ALL;
@@ -94,13 +94,14 @@ static struct vxc_levels base_levels(const struct vxc_caller *caller)
     return levels;
 }
 
-static struct vxc_levels levels_of(const struct vxc_caller *caller, const struct namespace_ref *ns)
+static struct vxc_permission_levels levels_in_namespace(const struct vxc_caller *caller,
+                                                        const struct namespace_ref *ns)
 {
-    struct vxc_levels levels = base_levels(caller);
+    struct vxc_permission_levels levels = levels_without_grants(caller);
     struct vxc_grant grant;
 
     if (caller->user != NULL) {
-        struct grants grants = grants_of(caller);
+        struct grant_iterator grants = grants_of(caller);
         while (next_grant(&grants, &grant)) {
             if (grant_covers_namespace(caller->gateway->options.fsm, &grant, ns)) {
                 add_grant(&levels, &grant);
@@ -110,14 +111,16 @@ static struct vxc_levels levels_of(const struct vxc_caller *caller, const struct
     return levels;
 }
 
-struct vxc_levels vxc_levels_by_name(const struct vxc_caller *caller, struct vxc_slice name)
+struct vxc_permission_levels vxc_permissions_by_namespace_name(const struct vxc_caller *caller,
+                                                               struct vxc_slice name)
 {
-    return levels_of(caller, &(struct namespace_ref){.name = name});
+    return levels_in_namespace(caller, &(struct namespace_ref){.name = name});
 }
 
-struct vxc_levels vxc_levels_by_id(const struct vxc_caller *caller, uint64_t namespace_id)
+struct vxc_permission_levels vxc_permissions_by_namespace_id(const struct vxc_caller *caller,
+                                                             uint64_t namespace_id)
 {
-    return levels_of(caller, &(struct namespace_ref){.has_id = true, .id = namespace_id});
+    return levels_in_namespace(caller, &(struct namespace_ref){.has_id = true, .id = namespace_id});
 }
 
 /* ---- requests ---- */
@@ -178,7 +181,7 @@ static void format_denial(const struct vxc_caller *caller, const struct vxc_mess
 static void deny(struct vxc_caller *caller, const struct vxc_frame *frame,
                  const struct vxc_message_schema *schema)
 {
-    struct vxc_pending *r = vxc_pending_add(caller, frame);
+    struct vxc_pending_request *r = vxc_pending_add(caller, frame);
     char text[TEXT_SIZE_MAX];
 
     if (r == NULL) {
@@ -193,10 +196,10 @@ static void deny(struct vxc_caller *caller, const struct vxc_frame *frame,
 }
 
 /* Whether a grant gives the caller this permission for the named object. */
-static bool may_access_in(const struct vxc_caller *caller, struct namespace_ref ns,
-                          struct vxc_slice name, uint8_t permission)
+static bool may_access_object_in_namespace(const struct vxc_caller *caller, struct namespace_ref ns,
+                                           struct vxc_slice name, uint8_t permission)
 {
-    struct grants grants = grants_of(caller);
+    struct grant_iterator grants = grants_of(caller);
     struct vxc_grant grant;
 
     while (next_grant(&grants, &grant)) {
@@ -209,10 +212,11 @@ static bool may_access_in(const struct vxc_caller *caller, struct namespace_ref 
     return false;
 }
 
-static bool may_access(struct vxc_caller *caller, bool legacy, struct vxc_slice name,
-                       uint8_t permission)
+static bool may_access_object(struct vxc_caller *caller, bool legacy, struct vxc_slice name,
+                              uint8_t permission)
 {
-    return may_access_in(caller, request_namespace(caller, legacy), name, permission);
+    return may_access_object_in_namespace(caller, request_namespace(caller, legacy), name,
+                                          permission);
 }
 
 /* Extracts the object name, which is the first field. False for lists, members and
@@ -221,7 +225,8 @@ static bool get_object_name(const struct vxc_message *m, const struct vxc_messag
                             struct vxc_slice *name)
 {
     const uint16_t op = vxc_message_op(m->kind);
-    const bool is_of_object = vxc_op_is_on_data(op) || vxc_op_info(op)->object == VXC_OBJECT_LOCK;
+    const bool is_of_object =
+        vxc_op_is_on_collection_or_counter(op) || vxc_op_info(op)->object == VXC_OBJECT_LOCK;
 
     if (!is_of_object || schema->fields_count == 0 || schema->fields[0].type != VXC_TYPE_BYTES) {
         return false;
@@ -231,7 +236,8 @@ static bool get_object_name(const struct vxc_message *m, const struct vxc_messag
 }
 
 /* Checks every nested operation. Sets *name to the last name checked. */
-static bool may_access_all(struct vxc_caller *caller, struct vxc_list list, struct vxc_slice *name)
+static bool may_access_nested_operations(struct vxc_caller *caller, struct vxc_list list,
+                                         struct vxc_slice *name)
 {
     struct vxc_slice payload;
     uint16_t kind;
@@ -245,11 +251,11 @@ static bool may_access_all(struct vxc_caller *caller, struct vxc_list list, stru
         }
         if (kind == VXC_KIND_COMPARE) {
             *name = m.compare.name;
-            if (!may_access(caller, false, *name, VXC_LEVEL_BIT(VXC_LEVEL_READ))) {
+            if (!may_access_object(caller, false, *name, VXC_LEVEL_BIT(VXC_LEVEL_READ))) {
                 return false;
             }
         } else if (!get_object_name(&m, schema, name) ||
-                   !may_access(caller, false, *name, schema->permission)) {
+                   !may_access_object(caller, false, *name, schema->permission)) {
             return false;
         }
     }
@@ -270,28 +276,29 @@ static bool is_allowed_by_prefix(struct vxc_caller *caller, const struct vxc_mes
         return m->session_get.session != 0 && m->session_get.session == vxc_caller_session(caller);
     case VXC_KIND_WATCH_ADD:
         return m->watch_add.kind <= VXC_WATCH_LOCK &&
-               may_access(caller, false, m->watch_add.name, schema->permission);
+               may_access_object(caller, false, m->watch_add.name, schema->permission);
     case VXC_KIND_WATCH_CHANGES:
-        return may_access(caller, false, m->watch_changes.map, schema->permission);
+        return may_access_object(caller, false, m->watch_changes.map, schema->permission);
     case VXC_KIND_FENCED_WRITE:
         *denied = m->fenced_write.lock;
-        return may_access(caller, false, *denied, VXC_LEVEL_BIT(VXC_LEVEL_READ)) &&
-               may_access_all(caller, m->fenced_write.write, denied);
+        return may_access_object(caller, false, *denied, VXC_LEVEL_BIT(VXC_LEVEL_READ)) &&
+               may_access_nested_operations(caller, m->fenced_write.write, denied);
     case VXC_KIND_TRANSACTION:
-        return may_access_all(caller, m->transaction.compares, denied) &&
-               may_access_all(caller, m->transaction.then_operations, denied) &&
+        return may_access_nested_operations(caller, m->transaction.compares, denied) &&
+               may_access_nested_operations(caller, m->transaction.then_operations, denied) &&
                (VXC_PLANTED(access_else_unchecked) ||
-                may_access_all(caller, m->transaction.else_operations, denied));
+                may_access_nested_operations(caller, m->transaction.else_operations, denied));
     default:
         return get_object_name(m, schema, &name) &&
-               may_access(caller, m->kind < VXC_KIND_ERROR_REPLY, name, schema->permission);
+               may_access_object(caller, m->kind < VXC_KIND_ERROR_REPLY, name, schema->permission);
     }
 }
 
-bool vxc_permissions_allow(struct vxc_caller *caller, const struct vxc_frame *frame,
-                           const struct vxc_message *m, const struct vxc_message_schema *schema)
+bool vxc_permissions_allow_or_refuse(struct vxc_caller *caller, const struct vxc_frame *frame,
+                                     const struct vxc_message *m,
+                                     const struct vxc_message_schema *schema)
 {
-    const struct vxc_levels levels =
+    const struct vxc_permission_levels levels =
         m->kind < VXC_KIND_ERROR_REPLY ? caller->legacy_levels : caller->levels;
     struct vxc_slice denied = {0};
 
@@ -307,52 +314,54 @@ bool vxc_permissions_allow(struct vxc_caller *caller, const struct vxc_frame *fr
 
 /* ---- sessions ---- */
 
-struct holdings_check {
+struct owned_items_permission_check {
     const struct vxc_caller *caller;
-    uint64_t namespace_id;    /* namespace of the last item checked */
-    struct vxc_levels levels; /* the caller's levels in that namespace */
+    uint64_t namespace_id;               /* namespace of the last item checked */
+    struct vxc_permission_levels levels; /* the caller's levels in that namespace */
 };
 
-static bool allows_holding(void *data, const struct vxc_owned_item *holding)
+static bool is_owned_item_permitted(void *data, const struct vxc_owned_item *holding)
 {
-    struct holdings_check *r = data;
+    struct owned_items_permission_check *r = data;
     const uint8_t permission = (uint8_t)VXC_LEVEL_BIT(holding->level);
     const struct namespace_ref ns = {.has_id = true, .id = holding->namespace_id};
 
     if (holding->namespace_id != r->namespace_id) {
         r->namespace_id = holding->namespace_id;
-        r->levels = levels_of(r->caller, &ns);
+        r->levels = levels_in_namespace(r->caller, &ns);
     }
     return (r->levels.namespace_wide & permission) != 0 ||
            ((r->levels.by_prefix & permission) != 0 &&
-            may_access_in(r->caller, ns, holding->name, permission));
+            may_access_object_in_namespace(r->caller, ns, holding->name, permission));
 }
 
 bool vxc_permissions_are_none(const struct vxc_caller *caller)
 {
-    return !vxc_levels_may_read(base_levels(caller)) && grants_of(caller).count == 0;
+    return !vxc_permissions_include_read(levels_without_grants(caller)) &&
+           grants_of(caller).count == 0;
 }
 
 bool vxc_permissions_cover_all_namespaces(const struct vxc_caller *caller, enum vxc_level level)
 {
-    return (vxc_levels_by_name(caller, vxc_slice_of_string("*")).namespace_wide &
+    return (vxc_permissions_by_namespace_name(caller, vxc_slice_of_string("*")).namespace_wide &
             VXC_LEVEL_BIT(level)) != 0;
 }
 
 const char *vxc_permissions_find_forbidden(struct vxc_caller *caller, uint64_t session)
 {
-    struct holdings_check check = {.caller = caller, .namespace_id = VXC_NAMESPACE_NONE};
+    struct owned_items_permission_check check = {.caller = caller,
+                                                 .namespace_id = VXC_NAMESPACE_NONE};
 
     if (vxc_permissions_cover_all_namespaces(caller, VXC_LEVEL_WRITE)) {
         return NULL;
     }
-    return vxc_session_find_forbidden(caller->gateway->options.fsm, session, &check,
-                                      allows_holding);
+    return vxc_session_find_forbidden_item(caller->gateway->options.fsm, session, &check,
+                                           is_owned_item_permitted);
 }
 
 bool vxc_permissions_may_see_namespace(const struct vxc_caller *caller, struct vxc_slice name)
 {
-    return vxc_levels_may_read(vxc_levels_by_name(caller, name));
+    return vxc_permissions_include_read(vxc_permissions_by_namespace_name(caller, name));
 }
 
 bool vxc_permissions_may_see_session(const struct vxc_caller *caller, uint64_t namespace_id)

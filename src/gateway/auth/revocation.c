@@ -27,7 +27,7 @@ enum { CHANGES_COMPARED_MAX = 16 };
 enum { DENIED_CLOSE_MS = 1000 };
 
 struct vxc_user_change {
-    const struct vxc_pending *request;
+    const struct vxc_pending_request *request;
     TAILQ_ENTRY(vxc_user_change) link;
     struct vxc_slice name;        /* the changed user; both slices point into `bytes` */
     struct vxc_list certificates; /* certificate names that the change assigns */
@@ -36,7 +36,7 @@ struct vxc_user_change {
 
 /* ---- denied connections ---- */
 
-void vxc_denied_add(struct vxc_caller *caller)
+void vxc_denied_start_close_timer(struct vxc_caller *caller)
 {
     if (caller->close_due_ms == 0) {
         caller->close_due_ms = vxc_gateway_now_ms(caller->gateway) + DENIED_CLOSE_MS;
@@ -44,7 +44,7 @@ void vxc_denied_add(struct vxc_caller *caller)
     }
 }
 
-void vxc_denied_remove(struct vxc_caller *caller)
+void vxc_denied_stop_close_timer(struct vxc_caller *caller)
 {
     if (caller->close_due_ms != 0) {
         caller->close_due_ms = 0;
@@ -54,7 +54,7 @@ void vxc_denied_remove(struct vxc_caller *caller)
 
 static void close_denied(struct vxc_caller *caller)
 {
-    vxc_denied_remove(caller);
+    vxc_denied_stop_close_timer(caller);
     if (caller->slot.is_excess) {
         vxc_delivery_disconnect(caller, VXC_ELIMIT, "the user has reached its connection limit");
         return;
@@ -65,7 +65,7 @@ static void close_denied(struct vxc_caller *caller)
                                                       : "the user has no permissions");
 }
 
-bool vxc_denied_yield_slot(struct vxc_gateway *g, struct vxc_conn *guest)
+bool vxc_denied_give_slot_to_guest(struct vxc_gateway *g, struct vxc_conn *guest)
 {
     struct vxc_caller *next;
 
@@ -74,7 +74,7 @@ bool vxc_denied_yield_slot(struct vxc_gateway *g, struct vxc_conn *guest)
         if (!vxc_conn_is_guest(c->conn) && !vxc_conn_is_local(c->conn)) {
             vxc_conn_exempt_from_limit(c->conn);
             close_denied(c);
-            if (vxc_conn_take_slot(guest)) {
+            if (vxc_conn_promote_guest(guest)) {
                 return true;
             }
         }
@@ -82,7 +82,7 @@ bool vxc_denied_yield_slot(struct vxc_gateway *g, struct vxc_conn *guest)
     return false;
 }
 
-uint64_t vxc_denied_turn(struct vxc_gateway *g)
+uint64_t vxc_denied_close_overdue(struct vxc_gateway *g)
 {
     struct vxc_caller *oldest;
 
@@ -111,7 +111,7 @@ static bool affects_caller(const struct vxc_user_change *change, const struct vx
     return found;
 }
 
-void vxc_user_change_propose(struct vxc_pending *r, const struct vxc_message *m,
+void vxc_user_change_propose(struct vxc_pending_request *r, const struct vxc_message *m,
                              const struct vxc_command *command)
 {
     struct vxc_gateway *g = r->caller->gateway;
@@ -143,7 +143,7 @@ void vxc_user_change_propose(struct vxc_pending *r, const struct vxc_message *m,
     g->access.change_count++;
 }
 
-bool vxc_user_change_blocks(const struct vxc_caller *caller, const struct vxc_message *hello)
+bool vxc_user_change_blocks_caller(const struct vxc_caller *caller, const struct vxc_message *hello)
 {
     const struct vxc_gateway *g = caller->gateway;
     const struct vxc_slice claimed =
@@ -177,18 +177,18 @@ bool vxc_user_change_must_wait(const struct vxc_gateway *g)
 
 /* ---- applied changes ---- */
 
-static void mark_outdated(struct vxc_caller *caller, const char *why)
+static void close_for_identity_change(struct vxc_caller *caller, const char *why)
 {
     vxc_caller_announce_close(caller);
     if (caller->lease != NULL && !VXC_PLANTED(access_watch_survives)) {
-        vxc_session_record_permitted(caller);
+        vxc_session_save_permitted_events(caller);
         vxc_lease_detach(caller);
     }
     vxc_delivery_on_identity_change(caller);
     caller->is_outdated = true;
-    vxc_slot_release(caller);
-    caller->levels = caller->legacy_levels = (struct vxc_levels){0};
-    vxc_denied_add(caller);
+    vxc_connection_slot_release(caller);
+    caller->levels = caller->legacy_levels = (struct vxc_permission_levels){0};
+    vxc_denied_start_close_timer(caller);
     vxc_caller_close_when_idle(caller, VXC_EDENIED, why);
 }
 
@@ -197,14 +197,14 @@ static void recheck_identities(struct vxc_gateway *g, const struct vxc_user_chan
 {
     struct vxc_caller *next;
 
-    g->access.applied_changes = vxc_fsm_user_changes(g->options.fsm);
+    g->access.applied_changes = vxc_fsm_user_change_count(g->options.fsm);
     for (struct vxc_caller *c = LIST_FIRST(&g->access.callers); c != NULL; c = next) {
         const char *why;
 
         next = LIST_NEXT(c, access_link);
         if (!c->is_outdated && (only == NULL || affects_caller(only, c)) &&
             (why = vxc_identity_change_reason(c)) != NULL) {
-            mark_outdated(c, why);
+            close_for_identity_change(c, why);
         }
     }
 }
@@ -212,12 +212,12 @@ static void recheck_identities(struct vxc_gateway *g, const struct vxc_user_chan
 void vxc_user_changes_enforce(struct vxc_gateway *g)
 {
     if (vxc_gateway_has_state(g) &&
-        vxc_fsm_user_changes(g->options.fsm) != g->access.applied_changes) {
+        vxc_fsm_user_change_count(g->options.fsm) != g->access.applied_changes) {
         recheck_identities(g, NULL);
     }
 }
 
-void vxc_user_change_on_result(const struct vxc_pending *r)
+void vxc_user_change_on_result(const struct vxc_pending_request *r)
 {
     struct vxc_gateway *g = r->caller->gateway;
     struct vxc_user_change *change = TAILQ_FIRST(&g->access.changes);
@@ -226,7 +226,7 @@ void vxc_user_change_on_result(const struct vxc_pending *r)
         change = TAILQ_NEXT(change, link);
     }
     if (vxc_gateway_has_state(g) &&
-        vxc_fsm_user_changes(g->options.fsm) - g->access.applied_changes == 1 && g->leading) {
+        vxc_fsm_user_change_count(g->options.fsm) - g->access.applied_changes == 1 && g->leading) {
         recheck_identities(g, change);
     }
     vxc_user_changes_enforce(g);

@@ -19,7 +19,7 @@ static uint64_t backlog_bytes(const struct vxc_gateway *g)
 
 /* ---- producers ---- */
 
-void vxc_backlog_charge(struct vxc_caller *caller)
+void vxc_backlog_charge_producer(struct vxc_caller *caller)
 {
     struct vxc_gateway *g = caller->gateway;
     const struct vxc_feed_stats *feed = vxc_feed_stats(g->options.fsm);
@@ -37,7 +37,7 @@ void vxc_backlog_charge(struct vxc_caller *caller)
                          caller->produced_bytes >= VXC_BACKLOG_PRODUCER_BYTES);
 }
 
-void vxc_backlog_forget(struct vxc_caller *caller)
+void vxc_backlog_remove_producer(struct vxc_caller *caller)
 {
     if (caller->produced_bytes > 0) {
         LIST_REMOVE(caller, producers_link);
@@ -46,23 +46,23 @@ void vxc_backlog_forget(struct vxc_caller *caller)
     }
 }
 
-void vxc_backlog_release(struct vxc_gateway *g)
+void vxc_backlog_resume_producers(struct vxc_gateway *g)
 {
     while (!LIST_EMPTY(&g->backlog.producers)) {
-        vxc_backlog_forget(LIST_FIRST(&g->backlog.producers));
+        vxc_backlog_remove_producer(LIST_FIRST(&g->backlog.producers));
     }
     g->backlog.checked_ms = 0;
 }
 
 /* ---- watchers ---- */
 
-static uint64_t oldest_sequence(const struct vxc_gateway *g)
+static uint64_t oldest_undelivered_sequence(const struct vxc_gateway *g)
 {
     uint64_t oldest = UINT64_MAX;
 
     for (const struct vxc_caller *c = LIST_FIRST(&g->delivery.subscribers); c != NULL;
          c = LIST_NEXT(c, subscribers_link)) {
-        const uint64_t sequence = vxc_subscriber_oldest(c->outbound.subscriber);
+        const uint64_t sequence = vxc_subscriber_oldest_queued_sequence(c->outbound.subscriber);
 
         oldest = sequence < oldest ? sequence : oldest;
     }
@@ -72,7 +72,7 @@ static uint64_t oldest_sequence(const struct vxc_gateway *g)
 static const char *disconnect_reason(struct vxc_caller *caller, bool slowest, uint64_t now_ms)
 {
     const struct vxc_gateway *g = caller->gateway;
-    struct vxc_outbound *o = &caller->outbound;
+    struct vxc_outbound_queue *o = &caller->outbound;
 
     if (slowest && backlog_bytes(g) > VXC_BACKLOG_HARD_FACTOR * g->options.budget->backlog) {
         return "slow watcher: its unread events exceed the memory limit";
@@ -97,11 +97,11 @@ static const char *disconnect_reason(struct vxc_caller *caller, bool slowest, ui
 
 static void disconnect_slow_watchers(struct vxc_gateway *g, uint64_t now_ms)
 {
-    const uint64_t oldest = oldest_sequence(g);
+    const uint64_t oldest = oldest_undelivered_sequence(g);
     struct vxc_caller *next;
 
     for (struct vxc_caller *c = LIST_FIRST(&g->delivery.subscribers); c != NULL; c = next) {
-        const uint64_t sequence = vxc_subscriber_oldest(c->outbound.subscriber);
+        const uint64_t sequence = vxc_subscriber_oldest_queued_sequence(c->outbound.subscriber);
         const char *reason =
             sequence == UINT64_MAX ? NULL : disconnect_reason(c, sequence == oldest, now_ms);
 
@@ -115,10 +115,10 @@ static void disconnect_slow_watchers(struct vxc_gateway *g, uint64_t now_ms)
 
 /* Responses cannot overtake events, because client caches rely on that order. So a lagging watcher
  * either times out or skips events; a resync does less harm. */
-void vxc_backlog_check_calls(struct vxc_caller *caller, uint64_t now_ms)
+void vxc_backlog_close_if_replies_starve(struct vxc_caller *caller, uint64_t now_ms)
 {
     const struct vxc_gateway *g = caller->gateway;
-    struct vxc_outbound *o = &caller->outbound;
+    struct vxc_outbound_queue *o = &caller->outbound;
 
     if (o->replies.size == 0 || caller->lease == NULL) {
         o->has_new_call = o->has_new_call && caller->head != NULL;
@@ -131,7 +131,8 @@ void vxc_backlog_check_calls(struct vxc_caller *caller, uint64_t now_ms)
 
     o->call.acknowledged_bytes = acknowledged;
     o->call.sampled_ms = now_ms;
-    if (o->call.since_ms == 0 || vxc_subscriber_oldest(o->subscriber) > o->call.sequence) {
+    if (o->call.since_ms == 0 ||
+        vxc_subscriber_oldest_queued_sequence(o->subscriber) > o->call.sequence) {
         o->call.since_ms = o->has_new_call ? now_ms : 0;
         o->call.sequence = vxc_load_u64(o->replies.data + o->last_group);
         o->call.rate_max = 0;
@@ -168,7 +169,7 @@ uint64_t vxc_backlog_turn(struct vxc_gateway *g)
         }
     }
     if (backlog_bytes(g) <= budget) {
-        vxc_backlog_release(g);
+        vxc_backlog_resume_producers(g);
         return UINT64_MAX;
     }
     return backlog_bytes(g) > VXC_BACKLOG_HARD_FACTOR * budget ? 1 : CHECK_INTERVAL_MS;

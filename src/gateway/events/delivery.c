@@ -27,7 +27,7 @@ enum {
 void vxc_delivery_start(struct vxc_caller *caller, uint64_t session)
 {
     struct vxc_gateway *g = caller->gateway;
-    struct vxc_outbound *o = &caller->outbound;
+    struct vxc_outbound_queue *o = &caller->outbound;
 
     if (o->subscriber == NULL) {
         o->subscriber = vxc_subscriber_create(g->options.fsm, caller);
@@ -35,7 +35,7 @@ void vxc_delivery_start(struct vxc_caller *caller, uint64_t session)
     }
     vxc_feed_limit_old_values(g->options.fsm,
                               VXC_BACKLOG_OLD_VALUE_FACTOR * g->options.budget->backlog);
-    vxc_subscriber_set_deltas(o->subscriber, (caller->features & VXC_FEATURE_DELTAS) != 0);
+    vxc_subscriber_set_accepts_deltas(o->subscriber, (caller->features & VXC_FEATURE_DELTAS) != 0);
     vxc_subscriber_start(o->subscriber, session);
 }
 
@@ -53,13 +53,13 @@ void vxc_delivery_on_identity_change(struct vxc_caller *caller)
 
 void vxc_delivery_free(struct vxc_caller *caller)
 {
-    struct vxc_outbound *o = &caller->outbound;
+    struct vxc_outbound_queue *o = &caller->outbound;
 
     if (o->subscriber != NULL) {
         LIST_REMOVE(caller, subscribers_link);
         vxc_subscriber_free(o->subscriber);
         vxc_buffer_free(&o->replies);
-        *o = (struct vxc_outbound){0};
+        *o = (struct vxc_outbound_queue){0};
         /* Clear the pause reason without resuming the connection: it is being closed. */
         caller->pause_reasons &= ~(unsigned)VXC_PAUSE_REPLIES;
     }
@@ -85,16 +85,16 @@ void vxc_delivery_reset(struct vxc_gateway *g)
             vxc_delivery_free(c);
         }
     }
-    vxc_backlog_release(g);
-    vxc_push_clear(g);
+    vxc_backlog_resume_producers(g);
+    vxc_event_frame_cache_free(g);
 }
 
 bool vxc_delivery_is_behind(const struct vxc_caller *caller)
 {
-    const struct vxc_outbound *o = &caller->outbound;
+    const struct vxc_outbound_queue *o = &caller->outbound;
 
-    return o->subscriber != NULL &&
-           (o->replies.size > 0 || vxc_subscriber_oldest(o->subscriber) != UINT64_MAX);
+    return o->subscriber != NULL && (o->replies.size > 0 || vxc_subscriber_oldest_queued_sequence(
+                                                                o->subscriber) != UINT64_MAX);
 }
 
 /* ---- queued replies ---- */
@@ -106,7 +106,7 @@ bool vxc_delivery_is_full(const struct vxc_caller *caller)
 
 static void queue_reply_group(struct vxc_caller *caller, struct vxc_slice frames, bool is_join)
 {
-    struct vxc_outbound *o = &caller->outbound;
+    struct vxc_outbound_queue *o = &caller->outbound;
     const uint64_t sequence = vxc_feed_stats(caller->gateway->options.fsm)->sequence;
     uint8_t *head;
 
@@ -143,30 +143,31 @@ void vxc_delivery_queue_replies(struct vxc_caller *caller, struct vxc_slice fram
     queue_reply_group(caller, frames, false);
 }
 
-void vxc_delivery_queue_join(struct vxc_caller *caller, const struct vxc_join_reply *join)
+void vxc_delivery_queue_join_reply(struct vxc_caller *caller, const struct vxc_join_reply *join)
 {
     queue_reply_group(caller, vxc_slice(join, sizeof *join), true);
 }
 
-static int send_join(struct vxc_gateway *g, const uint8_t *queued, struct vxc_buffer *out)
+static int encode_queued_join_reply(struct vxc_gateway *g, const uint8_t *queued,
+                                    struct vxc_buffer *out)
 {
     struct vxc_join_reply join;
     struct vxc_message m;
     int rv;
 
     memcpy(&join, queued, sizeof join);
-    rv = vxc_reply_members(g, &join, vxc_slice(NULL, 0), &m);
+    rv = vxc_reply_build_members(g, &join, vxc_slice(NULL, 0), &m);
     g->stats.replies_total++;
     return rv != 0 ? rv : vxc_message_frame(&m, VXC_FRAME_RESPONSE, join.request_id, out);
 }
 
-static int send_group(struct vxc_caller *caller, struct vxc_buffer *out)
+static int send_next_reply_group(struct vxc_caller *caller, struct vxc_buffer *out)
 {
-    struct vxc_outbound *o = &caller->outbound;
+    struct vxc_outbound_queue *o = &caller->outbound;
     const uint8_t *head = o->replies.data + o->replies_sent;
     const uint32_t size = vxc_load_u32(head + GROUP_SIZE_OFFSET);
     const int rv = head[GROUP_IS_JOIN_OFFSET]
-                       ? send_join(caller->gateway, head + GROUP_HEAD_SIZE, out)
+                       ? encode_queued_join_reply(caller->gateway, head + GROUP_HEAD_SIZE, out)
                        : vxc_buffer_append(out, head + GROUP_HEAD_SIZE, size);
 
     o->replies_sent += GROUP_HEAD_SIZE + size;
@@ -185,11 +186,12 @@ static int send_group(struct vxc_caller *caller, struct vxc_buffer *out)
 /* ---- sending ---- */
 
 /* Takes one feed step, and appends the next event or group of replies if one is due. */
-static enum vxc_feed_status send_next(struct vxc_caller *caller, struct vxc_buffer *out, int *rv)
+static enum vxc_feed_status send_next_event_or_replies(struct vxc_caller *caller,
+                                                       struct vxc_buffer *out, int *rv)
 {
-    struct vxc_outbound *o = &caller->outbound;
+    struct vxc_outbound_queue *o = &caller->outbound;
     const bool has_replies = o->replies.size > 0;
-    struct vxc_delivery delivery;
+    struct vxc_event_delivery delivery;
     const enum vxc_feed_status status = vxc_subscriber_pull(
         o->subscriber, has_replies ? vxc_load_u64(o->replies.data + o->replies_sent) : UINT64_MAX,
         &delivery);
@@ -201,9 +203,9 @@ static enum vxc_feed_status send_next(struct vxc_caller *caller, struct vxc_buff
         *rv = VXC_EDENIED;
     } else if (status == VXC_FEED_EVENT) {
         caller->gateway->stats.events_total++;
-        *rv = vxc_push_encode(caller->gateway, &delivery, out);
+        *rv = vxc_event_frame_encode(caller->gateway, &delivery, out);
     } else if (status == VXC_FEED_EMPTY && has_replies) {
-        *rv = send_group(caller, out);
+        *rv = send_next_reply_group(caller, out);
         return VXC_FEED_AGAIN;
     }
     return status;
@@ -214,7 +216,7 @@ static enum vxc_feed_status fill_output(struct vxc_caller *caller, uint64_t work
 {
     struct vxc_gateway *g = caller->gateway;
     struct vxc_buffer *out = vxc_conn_out(caller->conn);
-    const uint64_t state_work = vxc_fsm_work(g->options.fsm);
+    const uint64_t state_work = vxc_fsm_work_done(g->options.fsm);
     const size_t start = out->size;
     const size_t space = vxc_conn_output_space(caller->conn);
     enum vxc_feed_status status = VXC_FEED_AGAIN;
@@ -226,8 +228,8 @@ static enum vxc_feed_status fill_output(struct vxc_caller *caller, uint64_t work
             caller->outbound.awaits_writable = true;
             break;
         }
-        status = send_next(caller, out, &rv);
-        work = steps + (out->size - start) / WORK_UNIT_BYTES + vxc_fsm_work(g->options.fsm) -
+        status = send_next_event_or_replies(caller, out, &rv);
+        work = steps + (out->size - start) / WORK_UNIT_BYTES + vxc_fsm_work_done(g->options.fsm) -
                state_work;
     }
     g->delivery.work += work + (start == 0 && out->size > 0 ? WRITE_WORK : 0);
@@ -250,7 +252,7 @@ static enum vxc_feed_status fill_output(struct vxc_caller *caller, uint64_t work
 /* Sends one connection's queued output, and schedules the rest. */
 static void deliver_to_caller(struct vxc_caller *caller, uint64_t work_max)
 {
-    struct vxc_outbound *o = &caller->outbound;
+    struct vxc_outbound_queue *o = &caller->outbound;
     enum vxc_feed_status status;
 
     if (o->awaits_writable || vxc_conn_out(caller->conn) == NULL) {
@@ -279,14 +281,14 @@ static void deliver_to_caller(struct vxc_caller *caller, uint64_t work_max)
     }
 }
 
-static uint64_t work_left(const struct vxc_gateway *g)
+static uint64_t delivery_work_left_in_turn(const struct vxc_gateway *g)
 {
     return g->options.delivery_work - vxc_min_u64(g->options.delivery_work, g->delivery.work);
 }
 
 bool vxc_delivery_catch_up(struct vxc_caller *caller)
 {
-    const uint64_t work = work_left(caller->gateway);
+    const uint64_t work = delivery_work_left_in_turn(caller->gateway);
 
     if (vxc_delivery_is_behind(caller) && !caller->outbound.reply_merges && work > 0) {
         deliver_to_caller(caller, work);
@@ -296,7 +298,7 @@ bool vxc_delivery_catch_up(struct vxc_caller *caller)
 
 void vxc_delivery_on_writable(struct vxc_caller *caller)
 {
-    struct vxc_outbound *o = &caller->outbound;
+    struct vxc_outbound_queue *o = &caller->outbound;
 
     if (o->awaits_writable) {
         o->awaits_writable = false;
@@ -305,23 +307,24 @@ void vxc_delivery_on_writable(struct vxc_caller *caller)
 }
 
 /* Serves each ready connection at most once. Returns true if some are still ready. */
-static bool deliver_to_ready(struct vxc_gateway *g)
+static bool deliver_to_ready_callers(struct vxc_gateway *g)
 {
     const struct vxc_feed_stats *feed = vxc_feed_stats(g->options.fsm);
     const size_t ready = feed->ready;
 
     g->delivery.work = 0; /* work spent on this turn's replies does not count here */
-    for (size_t i = 0; i < ready && feed->ready > 0 && work_left(g) > 0; i++) {
-        struct vxc_caller *caller = vxc_feed_take_ready(g->options.fsm);
-        const uint64_t share = vxc_max_u64(work_left(g) / (ready - i), CONNECTION_WORK_MIN);
+    for (size_t i = 0; i < ready && feed->ready > 0 && delivery_work_left_in_turn(g) > 0; i++) {
+        struct vxc_caller *caller = vxc_feed_pop_ready_subscriber(g->options.fsm);
+        const uint64_t share =
+            vxc_max_u64(delivery_work_left_in_turn(g) / (ready - i), CONNECTION_WORK_MIN);
 
         g->delivery.work++;
-        deliver_to_caller(caller, vxc_min_u64(share, work_left(g)));
+        deliver_to_caller(caller, vxc_min_u64(share, delivery_work_left_in_turn(g)));
         vxc_caller_drain(caller); /* deferred reads and a pending close wait for this */
     }
     g->delivery.work = 0;
     if (feed->bytes == 0 && feed->ready == 0) {
-        vxc_push_trim(g);
+        vxc_event_frame_cache_trim(g);
     }
     return feed->ready > 0;
 }
@@ -333,18 +336,18 @@ uint64_t vxc_gateway_end_turn(struct vxc_gateway *g)
 
     vxc_site_update_epoch(g);
     g->turn_us = 0;
-    vxc_slow_turn(g);
+    vxc_slow_request_turn(g);
     vxc_user_changes_enforce(g);
     vxc_namespaces_close_removed(g);
-    wait_ms = vxc_min_u64(vxc_denied_turn(g), vxc_fairness_turn(g));
-    wait_ms = vxc_min_u64(wait_ms, vxc_reach_turn(g));
-    vxc_cold_turn(g);
-    vxc_rounds_end_turn(g);
+    wait_ms = vxc_min_u64(vxc_denied_close_overdue(g), vxc_write_fairness_turn(g));
+    wait_ms = vxc_min_u64(wait_ms, vxc_reachability_turn(g));
+    vxc_disk_stall_resume_next(g);
+    vxc_gateway_resume_at_turn_end(g);
     wait_ms = TAILQ_EMPTY(&g->cold.paused) ? wait_ms : 0;
-    vxc_renewals_on_round(g);
+    vxc_renewals_send_if_confirmed(g);
     if (!vxc_gateway_has_state(g)) {
         return wait_ms;
     }
-    more = deliver_to_ready(g) || g->rounds.yielded;
+    more = deliver_to_ready_callers(g) || g->rounds.yielded;
     return vxc_min_u64(vxc_backlog_turn(g), more ? 0 : wait_ms);
 }

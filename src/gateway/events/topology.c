@@ -66,7 +66,7 @@ void vxc_topology_turn(struct vxc_gateway *g, uint64_t now_ms)
     for (struct vxc_caller *c = LIST_FIRST(&g->topology.callers); c != NULL; c = next) {
         next = LIST_NEXT(c, topology_link);
         if (!c->is_outdated && c->refusal == NULL) {
-            vxc_session_repeat_hello(c);
+            vxc_session_resend_hello_reply(c);
             vxc_membership_list(c, 0, VXC_FRAME_EVENT);
         }
     }

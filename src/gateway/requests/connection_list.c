@@ -8,7 +8,7 @@
 
 #include <stdlib.h>
 
-enum order { BY_ID, BY_REQUESTS, BY_BYTES };
+enum sort_order { BY_ID, BY_REQUESTS, BY_BYTES };
 
 /* ---- statistics ---- */
 
@@ -23,7 +23,7 @@ void vxc_connection_stats_deinit(struct vxc_connection_stats *stats)
     vxc_buffer_free(&stats->client);
 }
 
-static struct vxc_slice truncated(struct vxc_slice text)
+static struct vxc_slice truncate_client_text(struct vxc_slice text)
 {
     return vxc_slice(text.data, (size_t)vxc_min_u64(text.size, VXC_PROCESS_TEXT_SIZE_MAX));
 }
@@ -39,11 +39,11 @@ static struct vxc_slice peer_host(const struct vxc_conn *conn)
 void vxc_connection_stats_on_hello(struct vxc_connection_stats *stats, const struct vxc_conn *conn,
                                    const struct vxc_msg_hello *hello)
 {
-    const struct vxc_slice name = truncated(hello->client_name);
+    const struct vxc_slice name = truncate_client_text(hello->client_name);
     /* Clients before 0.5.0 report no process. */
     const struct vxc_process process = {
-        .program = hello->program.size > 0 ? truncated(hello->program) : name,
-        .host = hello->host.size > 0 ? truncated(hello->host) : peer_host(conn),
+        .program = hello->program.size > 0 ? truncate_client_text(hello->program) : name,
+        .host = hello->host.size > 0 ? truncate_client_text(hello->host) : peer_host(conn),
         .pid = hello->pid};
 
     vxc_buffer_clear(&stats->client);
@@ -92,13 +92,14 @@ void vxc_connection_stats_sample(struct vxc_connection_stats *stats, const struc
 
 /* ---- the list ---- */
 
-struct row {
+struct connection_row {
     const struct vxc_caller *caller;
     uint64_t requests_per_second, bytes_per_second;
     uint64_t rank; /* sort key, descending */
 };
 
-static struct row row_of(struct vxc_caller *caller, enum order order, uint64_t now_us)
+static struct connection_row sample_connection_row(struct vxc_caller *caller, enum sort_order order,
+                                                   uint64_t now_us)
 {
     struct vxc_connection_stats *stats = &caller->stats;
 
@@ -110,10 +111,10 @@ static struct row row_of(struct vxc_caller *caller, enum order order, uint64_t n
     const uint64_t span_ms =
         vxc_max_u64(now_us - vxc_min_u64(stats->previous.time_us, now_us), VXC_RATE_SAMPLE_US) /
         1000;
-    struct row row = {.caller = caller,
-                      .requests_per_second =
-                          (now.requests - stats->previous.requests) * 1000 / span_ms,
-                      .bytes_per_second = (now.bytes - stats->previous.bytes) * 1000 / span_ms};
+    struct connection_row row = {
+        .caller = caller,
+        .requests_per_second = (now.requests - stats->previous.requests) * 1000 / span_ms,
+        .bytes_per_second = (now.bytes - stats->previous.bytes) * 1000 / span_ms};
 
     row.rank = order == BY_REQUESTS ? row.requests_per_second
                : order == BY_BYTES  ? row.bytes_per_second
@@ -123,7 +124,7 @@ static struct row row_of(struct vxc_caller *caller, enum order order, uint64_t n
 
 static int compare_rows(const void *left, const void *right)
 {
-    const struct row *a = left, *b = right;
+    const struct connection_row *a = left, *b = right;
 
     if (a->rank != b->rank) {
         return a->rank > b->rank ? -1 : 1;
@@ -143,7 +144,7 @@ static bool is_visible(const struct vxc_caller *viewer, const struct vxc_caller 
            VXC_PLANTED(access_connections_of_others);
 }
 
-static int put_row(const struct row *row, uint64_t now_us, struct vxc_buffer *out)
+static int put_row(const struct connection_row *row, uint64_t now_us, struct vxc_buffer *out)
 {
     const struct vxc_caller *caller = row->caller;
     const struct vxc_connection_stats *stats = &caller->stats;
@@ -172,13 +173,13 @@ static int put_row(const struct row *row, uint64_t now_us, struct vxc_buffer *ou
     vxc_store_be64(key, caller->id);
     const int rv = vxc_buffer_put_bytes(out, vxc_slice(key, sizeof key));
 
-    return rv != 0 ? rv : vxc_record_put(&m, out);
+    return rv != 0 ? rv : vxc_record_append_as_item(&m, out);
 }
 
 /* Sends one page of the sorted rows. The cursor is the last row's connection id. */
-static int answer_rows(struct vxc_caller *viewer, uint32_t request_id,
-                       const struct vxc_msg_connection_list *request, const struct row *rows,
-                       size_t count)
+static int answer_with_page_of_rows(struct vxc_caller *viewer, uint32_t request_id,
+                                    const struct vxc_msg_connection_list *request,
+                                    const struct connection_row *rows, size_t count)
 {
     struct vxc_gateway *g = viewer->gateway;
     const uint64_t limit = vxc_min_u64(request->limit != 0 ? request->limit : UINT32_MAX,
@@ -190,7 +191,7 @@ static int answer_rows(struct vxc_caller *viewer, uint32_t request_id,
     int rv = 0;
 
     for (; rv == 0 && i < vxc_min_u64(count, limit) && out.size < VXC_SCAN_PAGE_BYTES_MAX; i++) {
-        rv = put_row(&rows[i], vxc_gateway_turn_us(g), &out);
+        rv = put_row(&rows[i], vxc_gateway_cached_now_us(g), &out);
         vxc_store_be64(cursor, rows[i].caller->id);
     }
     if (rv == 0) {
@@ -225,18 +226,21 @@ void vxc_connection_list_answer(struct vxc_caller *caller, uint32_t request_id,
     LIST_FOREACH(other, &g->callers, gateway_link)
     {
         if (rv == 0 && other->id > after && is_visible(caller, other)) {
-            const struct row row = row_of(other, request->order, vxc_gateway_turn_us(g));
+            const struct connection_row row =
+                sample_connection_row(other, request->order, vxc_gateway_cached_now_us(g));
 
             rv = vxc_buffer_append(&rows, &row, sizeof row);
         }
     }
-    const size_t count = rows.size / sizeof(struct row);
+    const size_t count = rows.size / sizeof(struct connection_row);
 
     if (count > 0) {
-        qsort(rows.data, count, sizeof(struct row), compare_rows);
+        qsort(rows.data, count, sizeof(struct connection_row), compare_rows);
     }
     g->rounds.work += g->stats.active_connections;
-    rv = rv != 0 ? rv : answer_rows(caller, request_id, request, (const void *)rows.data, count);
+    rv = rv != 0 ? rv
+                 : answer_with_page_of_rows(caller, request_id, request, (const void *)rows.data,
+                                            count);
     if (rv != 0) {
         vxc_reply_error(caller, VXC_KIND_CONNECTION_LIST, request_id, rv, NULL);
     }

@@ -21,18 +21,19 @@ static struct vxc_command command_of(const struct vxc_message *m)
     struct vxc_command command;
     const char *text;
 
-    vxc_check(vxc_route(m, NULL, &command, &text) == 0); /* these kinds have nothing to validate */
+    vxc_check(vxc_route_to_command(m, NULL, &command, &text) ==
+              0); /* these kinds have nothing to validate */
     return command;
 }
 
 /* ---- writes ---- */
 
-static void refuse_invalid(struct vxc_pending *r, const char *text)
+static void refuse_invalid(struct vxc_pending_request *r, const char *text)
 {
     vxc_pending_refuse(r, VXC_EINVAL, text);
 }
 
-void vxc_legacy_join(struct vxc_pending *r, struct vxc_slice node_id)
+void vxc_legacy_join(struct vxc_pending_request *r, struct vxc_slice node_id)
 {
     struct vxc_gateway *g = r->caller->gateway;
     uint8_t secret[SECRET_SIZE] = {0};
@@ -55,7 +56,7 @@ void vxc_legacy_join(struct vxc_pending *r, struct vxc_slice node_id)
 }
 
 /* Proposes a lock command. The connection must have joined, because a node owns the lock. */
-static void propose_lock_command(struct vxc_pending *r, struct vxc_command *c)
+static void propose_lock_command(struct vxc_pending_request *r, struct vxc_command *c)
 {
     struct vxc_caller *caller = r->caller;
 
@@ -72,7 +73,7 @@ static void propose_lock_command(struct vxc_pending *r, struct vxc_command *c)
     vxc_pending_propose(r, c);
 }
 
-static void propose_leave(struct vxc_pending *r, struct vxc_slice node_id)
+static void propose_leave(struct vxc_pending_request *r, struct vxc_slice node_id)
 {
     struct vxc_gateway *g = r->caller->gateway;
     struct vxc_command close = {
@@ -88,12 +89,12 @@ static void propose_leave(struct vxc_pending *r, struct vxc_slice node_id)
 }
 
 /* Saves the sync id, which the reply repeats. */
-static void propose_state_sync(struct vxc_pending *r, const struct vxc_msg_state_sync *sync)
+static void propose_state_sync(struct vxc_pending_request *r, const struct vxc_msg_state_sync *sync)
 {
     struct vxc_command c;
     const char *text = NULL;
     uint8_t id[8];
-    int rv = vxc_sync_route(r->caller->gateway, sync, &c, &text);
+    int rv = vxc_state_sync_to_command(r->caller->gateway, sync, &c, &text);
 
     vxc_store_u64(id, sync->sync_id);
     rv = rv != 0 ? rv : vxc_pending_save_payload(r, vxc_slice(id, sizeof id));
@@ -108,7 +109,7 @@ void vxc_legacy_request(struct vxc_caller *caller, const struct vxc_frame *frame
                         const struct vxc_message *m)
 {
     struct vxc_command c = command_of(m);
-    struct vxc_pending *r = vxc_pending_add(caller, frame);
+    struct vxc_pending_request *r = vxc_pending_add(caller, frame);
 
     if (r == NULL) {
         return;
@@ -129,7 +130,7 @@ void vxc_legacy_request(struct vxc_caller *caller, const struct vxc_frame *frame
 
 /* ---- results of writes ---- */
 
-static void answer_lock(struct vxc_pending *r, const struct vxc_result *result)
+static void answer_lock_acquire(struct vxc_pending_request *r, const struct vxc_result *result)
 {
     struct vxc_message m = vxc_message_of(VXC_KIND_LEGACY_LOCK_ACQUIRE_REPLY);
 
@@ -139,7 +140,7 @@ static void answer_lock(struct vxc_pending *r, const struct vxc_result *result)
     vxc_reply_message(r->caller, r->request_id, result->found ? 0 : VXC_FRAME_MORE, &m);
 }
 
-static void answer_created(struct vxc_pending *r)
+static void answer_create_request(struct vxc_pending_request *r)
 {
     struct vxc_slice name = vxc_slice(r->payload, r->payload_size);
     struct vxc_message m = vxc_message_of((uint16_t)(r->kind + 1));
@@ -165,7 +166,7 @@ static void answer_created(struct vxc_pending *r)
 }
 
 /* After a join's session has opened, proposes its node entry; after that, replies. */
-static bool on_join_result(struct vxc_pending *r, const struct vxc_result *result)
+static bool on_join_result(struct vxc_pending_request *r, const struct vxc_result *result)
 {
     struct vxc_caller *caller = r->caller;
     struct vxc_gateway *g = caller->gateway;
@@ -179,14 +180,14 @@ static bool on_join_result(struct vxc_pending *r, const struct vxc_result *resul
             vxc_reply_error(caller, r->kind, r->request_id, VXC_ENOMEM, NULL);
             return false;
         }
-        if (vxc_user_change_blocks(caller, NULL)) {
+        if (vxc_user_change_blocks_caller(caller, NULL)) {
             vxc_reply_error(caller, r->kind, r->request_id, VXC_EBUSY, NULL);
             return false;
         }
         vxc_lease_attach(lease, caller);
         r->stage = 1;
         c.session = lease->session;
-        return vxc_pending_continue(r, &c);
+        return vxc_pending_propose_next_stage(r, &c);
     } else {
         struct vxc_message m = vxc_message_of(VXC_KIND_JOIN_REPLY);
         m.join_reply.connection_id = caller->id;
@@ -195,7 +196,7 @@ static bool on_join_result(struct vxc_pending *r, const struct vxc_result *resul
     }
 }
 
-bool vxc_legacy_on_result(struct vxc_pending *r, const struct vxc_result *result)
+bool vxc_legacy_on_result(struct vxc_pending_request *r, const struct vxc_result *result)
 {
     struct vxc_caller *caller = r->caller;
     struct vxc_message m = vxc_message_of((uint16_t)(r->kind + 1));
@@ -213,10 +214,10 @@ bool vxc_legacy_on_result(struct vxc_pending *r, const struct vxc_result *result
         case VXC_KIND_CREATE_COUNTER:
         case VXC_KIND_CREATE_LOCK:
         case VXC_KIND_CREATE_MULTIMAP:
-            answer_created(r);
+            answer_create_request(r);
             break;
         case VXC_KIND_LEGACY_LOCK_ACQUIRE:
-            answer_lock(r, result);
+            answer_lock_acquire(r, result);
             break;
         case VXC_KIND_COUNTER_INCREMENT:
             m.counter_increment_reply.new_value = result->number;
@@ -317,8 +318,8 @@ static int group_by_key(struct vxc_list pairs, struct vxc_buffer *out, uint32_t 
     return rv;
 }
 
-static void answer_unpaged(struct vxc_caller *caller, uint32_t request_id,
-                           const struct vxc_message *m)
+static void answer_whole_multimap_read(struct vxc_caller *caller, uint32_t request_id,
+                                       const struct vxc_message *m)
 {
     struct vxc_message reply = vxc_message_of((uint16_t)(m->kind + 1));
     struct vxc_buffer bytes = {0};
@@ -352,7 +353,7 @@ static void answer_unpaged(struct vxc_caller *caller, uint32_t request_id,
     vxc_buffer_free(&bytes);
 }
 
-static void answer_nodes(struct vxc_caller *caller, uint32_t request_id)
+static void answer_get_nodes(struct vxc_caller *caller, uint32_t request_id)
 {
     struct vxc_message reply = vxc_message_of(VXC_KIND_GET_NODES_REPLY);
     struct vxc_buffer names = {0};
@@ -416,8 +417,8 @@ static void answer_lock_sync(struct vxc_caller *caller, uint32_t request_id,
     vxc_buffer_free(&lists[1]);
 }
 
-static void answer_simple(struct vxc_caller *caller, uint32_t request_id,
-                          const struct vxc_message *m)
+static void answer_single_value_read(struct vxc_caller *caller, uint32_t request_id,
+                                     const struct vxc_message *m)
 {
     struct vxc_message reply = vxc_message_of((uint16_t)(m->kind + 1));
     const struct vxc_command query = command_of(m);
@@ -468,17 +469,17 @@ void vxc_legacy_read(struct vxc_caller *caller, uint32_t request_id, const struc
 {
     switch (vxc_message_op(m->kind)) {
     case VXC_OP_NODE_LIST:
-        answer_nodes(caller, request_id);
+        answer_get_nodes(caller, request_id);
         break;
     case VXC_OP_LOCK_HELD:
         answer_lock_sync(caller, request_id, &m->lock_sync);
         break;
     case VXC_OP_MULTIMAP_GET:
     case VXC_OP_MULTIMAP_SCAN:
-        answer_unpaged(caller, request_id, m);
+        answer_whole_multimap_read(caller, request_id, m);
         break;
     default:
-        answer_simple(caller, request_id, m);
+        answer_single_value_read(caller, request_id, m);
         break;
     }
 }

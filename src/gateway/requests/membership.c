@@ -84,7 +84,7 @@ static int put_member(const struct vxc_gateway *g, const struct vxc_replica_memb
     m.member_info.lag_ms = vxc_optional_number(member->lag_ms);
     vxc_store_be64(key, member->id);
     rv = vxc_buffer_put_bytes(out, vxc_slice(key, sizeof key));
-    return rv != 0 ? rv : vxc_record_put(&m, out);
+    return rv != 0 ? rv : vxc_record_append_as_item(&m, out);
 }
 
 void vxc_membership_list(struct vxc_caller *caller, uint32_t request_id, uint8_t flags)
@@ -122,7 +122,7 @@ bool vxc_membership_is_change(uint16_t kind)
 }
 
 /* Audits an answered change, and allows the next one. */
-static void finish_change(struct vxc_pending *r, int code, uint64_t index)
+static void finish_change(struct vxc_pending_request *r, int code, uint64_t index)
 {
     struct vxc_gateway *g = r->caller->gateway;
 
@@ -133,39 +133,40 @@ static void finish_change(struct vxc_pending *r, int code, uint64_t index)
     r->state = VXC_PENDING_ANSWERED;
 }
 
-static void fail_change(struct vxc_pending *r, int code, const char *text)
+static void fail_change(struct vxc_pending_request *r, int code, const char *text)
 {
     vxc_reply_error(r->caller, r->kind, r->request_id, code, text);
     finish_change(r, code, 0);
 }
 
-static void answer_number(struct vxc_pending *r, uint64_t index, bool found)
+static void answer_with_saved_number(struct vxc_pending_request *r, uint64_t index, bool found)
 {
     struct vxc_message m = vxc_message_of(VXC_KIND_NUMBER_REPLY);
 
-    m.number_reply.index = vxc_caller_cap_index(r->caller, index);
+    m.number_reply.index = vxc_caller_cap_reply_index(r->caller, index);
     m.number_reply.number = (int64_t)vxc_load_u64(r->payload);
     m.number_reply.found = found;
     vxc_reply_message(r->caller, r->request_id, 0, &m);
     finish_change(r, 0, index);
 }
 
-static void answer_done(struct vxc_pending *r, uint64_t index)
+static void answer_done(struct vxc_pending_request *r, uint64_t index)
 {
     struct vxc_message m = vxc_message_of(VXC_KIND_DONE_REPLY);
 
     if (r->kind == VXC_KIND_SITE_SWITCHOVER) {
-        answer_number(r, index, true);
+        answer_with_saved_number(r, index, true);
         return;
     }
-    m.done_reply.index = vxc_caller_cap_index(r->caller, index);
+    m.done_reply.index = vxc_caller_cap_reply_index(r->caller, index);
     vxc_reply_message(r->caller, r->request_id, 0, &m);
     finish_change(r, 0, index);
 }
 
 /* `rv` is the result of submitting a change's step to the replica. Returns true if a result will
  * follow. */
-static bool check_step(struct vxc_pending *r, int rv, const struct vxc_error *err)
+static bool mark_proposed_or_fail_change(struct vxc_pending_request *r, int rv,
+                                         const struct vxc_error *err)
 {
     if (rv != 0) {
         fail_change(r, rv, err != NULL && err->text[0] != '\0' ? err->text : NULL);
@@ -176,7 +177,7 @@ static bool check_step(struct vxc_pending *r, int rv, const struct vxc_error *er
 }
 
 /* Saves a member id or step count for later stages. On failure, fails the request. */
-static bool save_number(struct vxc_pending *r, uint64_t id)
+static bool save_reply_number(struct vxc_pending_request *r, uint64_t id)
 {
     uint8_t bytes[8];
 
@@ -190,7 +191,7 @@ static bool save_number(struct vxc_pending *r, uint64_t id)
 
 /* Search for a member id: the one reserved for this address by an earlier attempt, or else an
  * unused one. */
-struct id_search {
+struct member_id_search {
     const struct vxc_gateway *gateway;
     struct vxc_slice address;
     uint64_t highest;
@@ -199,7 +200,7 @@ struct id_search {
 
 static void consider_member_id(void *data, const struct vxc_member_view *view)
 {
-    struct id_search *c = data;
+    struct member_id_search *c = data;
 
     c->highest = view->id > c->highest ? view->id : c->highest;
     if (!view->is_removed && view->incarnation == 0 && vxc_slice_equal(view->address, c->address) &&
@@ -210,7 +211,7 @@ static void consider_member_id(void *data, const struct vxc_member_view *view)
 
 static uint64_t choose_member_id(const struct vxc_gateway *g, struct vxc_slice address)
 {
-    struct id_search c = {.gateway = g, .address = address};
+    struct member_id_search c = {.gateway = g, .address = address};
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
     uint32_t count = vxc_replica_members(g->options.replica, members);
 
@@ -251,13 +252,13 @@ static int check_address(const struct vxc_gateway *g, struct vxc_slice address,
                                "or remove that member first (vxc member remove %" PRIu64 ")",
                                id, id);
         } else if (members[i].role == VXC_MEMBER_VOTER) {
-            rv = vxc_address_check_network(wanted, id, known, err);
+            rv = vxc_address_check_reachable_by_voter(wanted, id, known, err);
         }
     }
     return rv;
 }
 
-static void begin_add(struct vxc_pending *r, const struct vxc_msg_member_add *add)
+static void begin_member_add(struct vxc_pending_request *r, const struct vxc_msg_member_add *add)
 {
     struct vxc_gateway *g = r->caller->gateway;
     struct vxc_command set = {.op = VXC_OP_MEMBER_SET, .name = add->address};
@@ -286,48 +287,53 @@ static void begin_add(struct vxc_pending *r, const struct vxc_msg_member_add *ad
         return;
     }
     vxc_audit_set_member(r, (uint64_t)set.a);
-    if (save_number(r, (uint64_t)set.a)) {
-        (void)check_step(r, vxc_replica_propose(g->options.replica, &set, &r->proposal), NULL);
+    if (save_reply_number(r, (uint64_t)set.a)) {
+        (void)mark_proposed_or_fail_change(
+            r, vxc_replica_propose(g->options.replica, &set, &r->proposal), NULL);
     }
 }
 
-static int propose_forget(struct vxc_gateway *g, uint64_t id, struct vxc_proposal *proposal)
+static int propose_member_row_removed(struct vxc_gateway *g, uint64_t id,
+                                      struct vxc_proposal *proposal)
 {
     struct vxc_command forget = {.op = VXC_OP_MEMBER_FORGET, .a = (int64_t)id};
 
     return vxc_replica_propose(g->options.replica, &forget, proposal);
 }
 
-static void begin_remove(struct vxc_pending *r, uint64_t id)
+static void begin_member_remove(struct vxc_pending_request *r, uint64_t id)
 {
     struct vxc_gateway *g = r->caller->gateway;
     struct vxc_member_view view;
     struct vxc_error err = {0};
 
-    if (!save_number(r, id)) {
+    if (!save_reply_number(r, id)) {
         return;
     }
     if (!is_member(g, id) && vxc_fsm_member(g->options.fsm, id, &view) == 0 && !view.is_removed) {
         r->stage = 1; /* an earlier attempt completed the first step */
-        (void)check_step(r, propose_forget(g, id, &r->proposal), NULL);
+        (void)mark_proposed_or_fail_change(r, propose_member_row_removed(g, id, &r->proposal),
+                                           NULL);
         return;
     }
-    (void)check_step(r, vxc_replica_remove(g->options.replica, id, &r->proposal, &err), &err);
+    (void)mark_proposed_or_fail_change(
+        r, vxc_replica_remove(g->options.replica, id, &r->proposal, &err), &err);
 }
 
 /* Needs state format 5, which records the intended topology, or discovery would undo the
  * demotion. */
-static void begin_demote(struct vxc_pending *r, uint64_t id)
+static void begin_demote(struct vxc_pending_request *r, uint64_t id)
 {
     struct vxc_gateway *g = r->caller->gateway;
     struct vxc_error err = {0};
 
-    if (save_number(r, id)) {
-        (void)check_step(r, vxc_replica_demote(g->options.replica, id, &r->proposal, &err), &err);
+    if (save_reply_number(r, id)) {
+        (void)mark_proposed_or_fail_change(
+            r, vxc_replica_demote(g->options.replica, id, &r->proposal, &err), &err);
     }
 }
 
-static void await_transfer(struct vxc_pending *r)
+static void await_transfer(struct vxc_pending_request *r)
 {
     struct vxc_gateway *g = r->caller->gateway;
 
@@ -335,43 +341,44 @@ static void await_transfer(struct vxc_pending *r)
     g->change_due_ms = vxc_gateway_now_ms(g) + 2 * (uint64_t)g->options.election_timeout_ms;
 }
 
-static void begin_transfer(struct vxc_pending *r, uint64_t id)
+static void begin_transfer(struct vxc_pending_request *r, uint64_t id)
 {
     struct vxc_gateway *g = r->caller->gateway;
     struct vxc_error err = {0};
     int rv;
 
-    if (!save_number(r, id)) {
+    if (!save_reply_number(r, id)) {
         return;
     }
     rv = vxc_replica_transfer(g->options.replica, id, &err);
     if (rv != 0) {
-        (void)check_step(r, rv, &err);
+        (void)mark_proposed_or_fail_change(r, rv, &err);
         return;
     }
     await_transfer(r);
 }
 
-static void begin_switchover(struct vxc_pending *r, struct vxc_slice name)
+static void begin_switchover(struct vxc_pending_request *r, struct vxc_slice name)
 {
     char site[VXC_SITE_TEXT_SIZE];
     struct vxc_switchover_step step;
     struct vxc_error err = {0};
     int rv;
 
-    vxc_site_copy(site, name); /* `name` is in the payload, which save_number() replaces */
-    if (!save_number(r, 0)) {
+    vxc_site_name_copy(site,
+                       name); /* `name` is in the payload, which save_reply_number() replaces */
+    if (!save_reply_number(r, 0)) {
         return;
     }
     rv = vxc_site_switchover(r, vxc_slice_of_string(site), &step, &err);
     if (rv != 0) {
-        (void)check_step(r, rv, &err);
+        (void)mark_proposed_or_fail_change(r, rv, &err);
         return;
     }
     vxc_store_u64(r->payload, step.remaining);
     vxc_audit_set_member(r, step.member);
     if (step.kind == VXC_SWITCHOVER_DONE) {
-        answer_number(r, vxc_gateway_applied_index(r->caller->gateway), false);
+        answer_with_saved_number(r, vxc_gateway_applied_index(r->caller->gateway), false);
     } else if (step.kind == VXC_SWITCHOVER_TRANSFER) {
         await_transfer(r);
     } else {
@@ -379,7 +386,7 @@ static void begin_switchover(struct vxc_pending *r, struct vxc_slice name)
     }
 }
 
-void vxc_membership_begin(struct vxc_pending *r, const struct vxc_message *m)
+void vxc_membership_begin(struct vxc_pending_request *r, const struct vxc_message *m)
 {
     struct vxc_gateway *g = r->caller->gateway;
     struct vxc_error err = {0};
@@ -394,13 +401,14 @@ void vxc_membership_begin(struct vxc_pending *r, const struct vxc_message *m)
         return;
     }
     rv = rv != 0 ? rv : vxc_gateway_check_primary(g);
-    text = rv == 0 ? vxc_route_format_error(m, vxc_fsm_format(g->options.fsm)) : NULL;
+    text = rv == 0 ? vxc_route_state_format_error(m, vxc_fsm_format(g->options.fsm)) : NULL;
     if (rv != 0 || text != NULL) {
         fail_change(r, rv != 0 ? rv : VXC_EUNSUPPORTED, text);
         return;
     }
     if (m->kind == VXC_KIND_CHECKPOINT) {
-        (void)check_step(r, vxc_replica_checkpoint(g->options.replica, &r->proposal), NULL);
+        (void)mark_proposed_or_fail_change(
+            r, vxc_replica_checkpoint(g->options.replica, &r->proposal), NULL);
         return;
     }
     if (g->change != NULL) {
@@ -410,11 +418,11 @@ void vxc_membership_begin(struct vxc_pending *r, const struct vxc_message *m)
     g->change = r;
     switch (m->kind) {
     case VXC_KIND_MEMBER_ADD:
-        begin_add(r, &m->member_add);
+        begin_member_add(r, &m->member_add);
         break;
     case VXC_KIND_MEMBER_PROMOTE:
-        if (save_number(r, m->member_promote.id)) {
-            (void)check_step(
+        if (save_reply_number(r, m->member_promote.id)) {
+            (void)mark_proposed_or_fail_change(
                 r,
                 vxc_replica_promote(g->options.replica, m->member_promote.id, &r->proposal, &err),
                 &err);
@@ -424,7 +432,7 @@ void vxc_membership_begin(struct vxc_pending *r, const struct vxc_message *m)
         begin_demote(r, m->member_demote.id);
         break;
     case VXC_KIND_MEMBER_REMOVE:
-        begin_remove(r, m->member_remove.id);
+        begin_member_remove(r, m->member_remove.id);
         break;
     case VXC_KIND_SITE_SWITCHOVER:
         begin_switchover(r, m->site_switchover.site);
@@ -439,40 +447,40 @@ void vxc_membership_begin(struct vxc_pending *r, const struct vxc_message *m)
 }
 
 /* After the member's row is written, adds it to the configuration; after that, replies. */
-static bool on_add_result(struct vxc_pending *r, const struct vxc_result *result)
+static bool on_add_result(struct vxc_pending_request *r, const struct vxc_result *result)
 {
     struct vxc_gateway *g = r->caller->gateway;
     struct vxc_error err = {0};
 
     if (r->stage == 1) {
-        answer_number(r, result->index, true);
+        answer_with_saved_number(r, result->index, true);
         return false;
     }
     r->stage = 1;
-    return check_step(
+    return mark_proposed_or_fail_change(
         r,
         vxc_replica_add_standby(g->options.replica, vxc_load_u64(r->payload), &r->proposal, &err),
         &err);
 }
 
 /* After the member has left the configuration, marks its row as removed; after that, replies. */
-static bool on_remove_result(struct vxc_pending *r, const struct vxc_result *result)
+static bool on_remove_result(struct vxc_pending_request *r, const struct vxc_result *result)
 {
     struct vxc_gateway *g = r->caller->gateway;
     int rv = VXC_ENOTPRIMARY;
 
     if (r->stage == 0 && vxc_gateway_has_replica(g)) {
         r->stage = 1;
-        rv = propose_forget(g, vxc_load_u64(r->payload), &r->proposal);
+        rv = propose_member_row_removed(g, vxc_load_u64(r->payload), &r->proposal);
     }
     if (rv == VXC_ENOTPRIMARY) { /* complete, or left to the next primary */
         answer_done(r, result->index);
         return false;
     }
-    return check_step(r, rv, NULL);
+    return mark_proposed_or_fail_change(r, rv, NULL);
 }
 
-bool vxc_membership_on_result(struct vxc_pending *r, const struct vxc_result *result)
+bool vxc_membership_on_result(struct vxc_pending_request *r, const struct vxc_result *result)
 {
     if (result->code != 0) {
         fail_change(r, result->code, result->text);
@@ -491,24 +499,25 @@ bool vxc_membership_on_result(struct vxc_pending *r, const struct vxc_result *re
 
 /* ---- role changes ---- */
 
-static void forget_removed(void *data, const struct vxc_member_view *view)
+static void finish_interrupted_removal(void *data, const struct vxc_member_view *view)
 {
     struct vxc_gateway *g = data;
 
     if (!view->is_removed && view->incarnation != 0 && !is_member(g, view->id)) {
-        (void)propose_forget(g, view->id, NULL); /* if refused, the next primary retries */
+        (void)propose_member_row_removed(g, view->id,
+                                         NULL); /* if refused, the next primary retries */
     }
 }
 
 void vxc_membership_finish_removals(struct vxc_gateway *g)
 {
-    vxc_fsm_each_member(g->options.fsm, forget_removed, g);
+    vxc_fsm_each_member(g->options.fsm, finish_interrupted_removal, g);
 }
 
 /* Answers the held transfer request. */
 static void end_transfer(struct vxc_gateway *g, int code)
 {
-    struct vxc_pending *r = g->change;
+    struct vxc_pending_request *r = g->change;
 
     if (code == 0) {
         answer_done(r, vxc_gateway_applied_index(g));

@@ -10,7 +10,7 @@
 enum { CHEAP_READS_PER_TURN = 1024 };
 
 /* True for reads that any node answers immediately: local ones, and stale reads of the state. */
-static bool is_answered_anywhere(uint16_t kind, uint8_t flags)
+static bool is_answered_by_any_node(uint16_t kind, uint8_t flags)
 {
     return vxc_message_has_trait(kind, VXC_TRAIT_LOCAL) ||
            ((flags & VXC_FRAME_STALE) != 0 && kind >= VXC_KIND_ERROR_REPLY);
@@ -18,13 +18,13 @@ static bool is_answered_anywhere(uint16_t kind, uint8_t flags)
 
 /* A pong renews the client's lease, so a deposed primary must not send one. Clients before 0.3.0
  * also renew on member list and snapshot responses. */
-static bool needs_round(const struct vxc_caller *caller, uint16_t kind, uint8_t flags)
+static bool needs_read_index_round(const struct vxc_caller *caller, uint16_t kind, uint8_t flags)
 {
     if (vxc_caller_session(caller) != 0 && kind != VXC_KIND_STATUS &&
         (flags & VXC_FRAME_STALE) == 0 && !VXC_PLANTED(lease_pong_without_quorum)) {
         return true;
     }
-    return !is_answered_anywhere(kind, flags);
+    return !is_answered_by_any_node(kind, flags);
 }
 
 /* ---- the cost of reads ---- */
@@ -33,34 +33,35 @@ struct read_cost {
     uint64_t work, stalled_us;
 };
 
-static struct read_cost cost_so_far(const struct vxc_gateway *g)
+static struct read_cost cumulative_read_cost(const struct vxc_gateway *g)
 {
-    return vxc_gateway_has_state(g) ? (struct read_cost){vxc_fsm_work(g->options.fsm),
-                                                         vxc_fsm_stalled_us(g->options.fsm)}
+    return vxc_gateway_has_state(g) ? (struct read_cost){vxc_fsm_work_done(g->options.fsm),
+                                                         vxc_fsm_disk_stall_us(g->options.fsm)}
                                     : (struct read_cost){0};
 }
 
 static void charge_read(struct vxc_caller *caller, struct read_cost before)
 {
     struct vxc_gateway *g = caller->gateway;
-    const uint64_t work = vxc_gateway_has_state(g) ? vxc_fsm_work(g->options.fsm) - before.work : 0;
+    const uint64_t work =
+        vxc_gateway_has_state(g) ? vxc_fsm_work_done(g->options.fsm) - before.work : 0;
 
     if (work > g->options.read_work / CHEAP_READS_PER_TURN) {
-        const uint64_t stalled_us = vxc_fsm_stalled_us(g->options.fsm) - before.stalled_us;
+        const uint64_t stalled_us = vxc_fsm_disk_stall_us(g->options.fsm) - before.stalled_us;
 
         g->rounds.work += work - stalled_us * VXC_WORK_PER_STALLED_US;
-        vxc_cold_charge(caller, VXC_PLANTED(cold_reads_are_free) ? 0 : stalled_us);
+        vxc_disk_stall_charge(caller, VXC_PLANTED(cold_reads_are_free) ? 0 : stalled_us);
     }
 }
 
 /* ---- reads that may be too long for one turn ---- */
 
-static bool query_of(struct vxc_caller *caller, const struct vxc_message *m,
-                     struct vxc_command *query)
+static bool build_query(struct vxc_caller *caller, const struct vxc_message *m,
+                        struct vxc_command *query)
 {
     const char *ignored;
 
-    if (vxc_route(m, &caller->gateway->scratch, query, &ignored) != 0) {
+    if (vxc_route_to_command(m, &caller->gateway->scratch, query, &ignored) != 0) {
         return false;
     }
     if (m->kind >= VXC_KIND_ERROR_REPLY) { /* legacy objects are in the default namespace */
@@ -70,58 +71,66 @@ static bool query_of(struct vxc_caller *caller, const struct vxc_message *m,
 }
 
 /* Whether the read may have to wait for the events of expired map entries. */
-static bool may_await_expiry(const struct vxc_gateway *g, uint16_t op)
+static bool may_wait_for_expiry_events(const struct vxc_gateway *g, uint16_t op)
 {
     return vxc_fsm_expiry_is_behind(g->options.fsm) && vxc_op_info(op)->object == VXC_OBJECT_MAP &&
            vxc_replica_can_make_progress(g->options.replica) &&
-           vxc_fsm_next_deadline_ms(g->options.fsm) <= vxc_replica_overdue_ms(g->options.replica) &&
+           vxc_fsm_next_deadline_ms(g->options.fsm) <=
+               vxc_replica_expiry_cutoff_ms(g->options.replica) &&
            !VXC_PLANTED(late_entry_is_read);
 }
 
 /* Whether the read may have to wait, or to skip any number of rows. */
-static bool is_unbounded(const struct vxc_gateway *g, uint16_t op)
+static bool may_take_unbounded_time(const struct vxc_gateway *g, uint16_t op)
 {
-    return op == VXC_OP_MULTIMAP_CONTAINS_VALUE || vxc_fsm_scan_may_wait(g->options.fsm, op) ||
-           vxc_fsm_query_may_await_count(g->options.fsm, op) || may_await_expiry(g, op);
+    return op == VXC_OP_MULTIMAP_CONTAINS_VALUE ||
+           vxc_fsm_scan_may_need_more_turns(g->options.fsm, op) ||
+           vxc_fsm_op_may_await_expired_count(g->options.fsm, op) ||
+           may_wait_for_expiry_events(g, op);
 }
 
-static bool is_unpaged(uint16_t kind, uint16_t op)
+static bool is_legacy_whole_multimap_read(uint16_t kind, uint16_t op)
 {
     return kind < VXC_KIND_ERROR_REPLY && (op == VXC_OP_MULTIMAP_GET || op == VXC_OP_MULTIMAP_SCAN);
 }
 
-static bool may_be_long(const struct vxc_gateway *g, uint16_t kind)
+static bool read_may_exceed_one_turn(const struct vxc_gateway *g, uint16_t kind)
 {
     const uint16_t op = vxc_message_op(kind);
 
-    return vxc_gateway_has_replica(g) && (is_unpaged(kind, op) || is_unbounded(g, op));
+    return vxc_gateway_has_replica(g) &&
+           (is_legacy_whole_multimap_read(kind, op) || may_take_unbounded_time(g, op));
 }
 
-enum readiness { READY, NEXT_TURN, NEXT_ENTRY };
+enum read_readiness { READY, NEXT_TURN, NEXT_ENTRY };
 
 /* Does part of a long read's work in advance. Returns READY if the rest fits in one turn. */
-static enum readiness prepare_long_read(struct vxc_caller *caller, uint16_t kind,
-                                        struct vxc_slice payload)
+static enum read_readiness prepare_long_read(struct vxc_caller *caller, uint16_t kind,
+                                             struct vxc_slice payload)
 {
     struct vxc_gateway *g = caller->gateway;
     const uint16_t op = vxc_message_op(kind);
     VXC_UNINITIALIZED struct vxc_command query;
     VXC_UNINITIALIZED struct vxc_message m;
 
-    if (vxc_message_decode(kind, payload, &m) != 0 || !query_of(caller, &m, &query)) {
+    if (vxc_message_decode(kind, payload, &m) != 0 || !build_query(caller, &m, &query)) {
         return READY;
     }
-    const struct read_cost before = cost_so_far(g);
+    const struct read_cost before = cumulative_read_cost(g);
     struct vxc_fsm *fsm = g->options.fsm;
-    enum readiness readiness = READY;
+    enum read_readiness readiness = READY;
 
-    if (may_await_expiry(g, op) &&
-        vxc_fsm_query_is_late(fsm, &query, vxc_replica_overdue_ms(g->options.replica))) {
+    if (may_wait_for_expiry_events(g, op) &&
+        vxc_fsm_query_sees_overdue_entry(fsm, &query,
+                                         vxc_replica_expiry_cutoff_ms(g->options.replica))) {
         readiness = NEXT_ENTRY;
-    } else if (vxc_fsm_query_awaits_count(fsm, &query) ||
-               (vxc_fsm_scan_may_wait(fsm, op) && vxc_fsm_scan_must_wait(fsm, &query)) ||
-               (op == VXC_OP_MULTIMAP_CONTAINS_VALUE && vxc_fsm_search_must_wait(fsm, &query)) ||
-               (is_unpaged(kind, op) && !vxc_fsm_prefetch(fsm, &query, &caller->cold.read))) {
+    } else if (vxc_fsm_query_awaits_expired_count(fsm, &query) ||
+               (vxc_fsm_scan_may_need_more_turns(fsm, op) &&
+                vxc_fsm_scan_needs_more_turns(fsm, &query)) ||
+               (op == VXC_OP_MULTIMAP_CONTAINS_VALUE &&
+                vxc_fsm_value_search_needs_more_turns(fsm, &query)) ||
+               (is_legacy_whole_multimap_read(kind, op) &&
+                !vxc_fsm_prefetch(fsm, &query, &caller->cold.read))) {
         readiness = NEXT_TURN;
     }
     charge_read(caller, before);
@@ -130,7 +139,7 @@ static enum readiness prepare_long_read(struct vxc_caller *caller, uint16_t kind
 
 /* A read between two proposed writes cannot be postponed. So either its rows are prefetched now, or
  * the second write waits for it. */
-static void prepare_between_writes(struct vxc_caller *caller, const struct vxc_message *m)
+static void prepare_read_between_writes(struct vxc_caller *caller, const struct vxc_message *m)
 {
     struct vxc_gateway *g = caller->gateway;
     const uint16_t op = vxc_message_op(m->kind);
@@ -138,14 +147,15 @@ static void prepare_between_writes(struct vxc_caller *caller, const struct vxc_m
     VXC_UNINITIALIZED struct vxc_command query;
     struct vxc_prefetch progress = {0};
 
-    if (is_unbounded(g, op) || vxc_cold_turn_is_full(&g->cold) ||
-        (is_scan && vxc_fsm_is_cold(g->options.fsm))) {
+    if (may_take_unbounded_time(g, op) || vxc_disk_stall_turn_limit_reached(&g->cold) ||
+        (is_scan && vxc_fsm_has_stalled_recently(g->options.fsm))) {
         caller->scans += VXC_CONN_SCANS_BETWEEN_WRITES_MAX + 1;
     } else if (is_scan) {
         caller->scans++;
-    } else if (vxc_op_is_on_data(op) && !vxc_fsm_skip_prefetch(g->options.fsm) &&
-               query_of(caller, m, &query)) {
-        (void)vxc_cold_prefetch(caller, &query, &progress); /* one step suffices for a single row */
+    } else if (vxc_op_is_on_collection_or_counter(op) &&
+               !vxc_fsm_try_skip_prefetch(g->options.fsm) && build_query(caller, m, &query)) {
+        (void)vxc_disk_stall_prefetch_rows(caller, &query,
+                                           &progress); /* one step suffices for a single row */
     }
 }
 
@@ -154,11 +164,11 @@ static void prepare_between_writes(struct vxc_caller *caller, const struct vxc_m
 bool vxc_read_may_execute(struct vxc_caller *caller, uint16_t kind, struct vxc_slice payload)
 {
     struct vxc_gateway *g = caller->gateway;
-    const bool is_data = vxc_op_is_on_data(vxc_message_op(kind));
+    const bool is_data = vxc_op_is_on_collection_or_counter(vxc_message_op(kind));
 
     /* Listing connections costs in proportion to their number, so it is subject to the turn's work
      * limit. */
-    if (is_answered_anywhere(kind, 0) &&
+    if (is_answered_by_any_node(kind, 0) &&
         (kind != VXC_KIND_CONNECTION_LIST || VXC_PLANTED(connection_list_is_free))) {
         return true;
     }
@@ -170,17 +180,19 @@ bool vxc_read_may_execute(struct vxc_caller *caller, uint16_t kind, struct vxc_s
     if (caller->proposed > 0) {
         return true;
     }
-    if (vxc_caller_is_paused(caller, VXC_PAUSE_COLD) || vxc_cold_turn_is_full(&g->cold)) {
-        vxc_cold_yield(caller);
+    if (vxc_caller_is_paused(caller, VXC_PAUSE_DISK_STALL) ||
+        vxc_disk_stall_turn_limit_reached(&g->cold)) {
+        vxc_disk_stall_defer_request(caller);
         return false;
     }
-    enum readiness readiness = NEXT_TURN;
+    enum read_readiness readiness = NEXT_TURN;
 
     if (g->rounds.work < g->options.read_work) {
-        readiness = may_be_long(g, kind) ? prepare_long_read(caller, kind, payload) : READY;
+        readiness =
+            read_may_exceed_one_turn(g, kind) ? prepare_long_read(caller, kind, payload) : READY;
     }
     if (readiness == NEXT_ENTRY) {
-        vxc_rounds_await_entry(g);
+        vxc_gateway_resume_after_next_entry(g);
     }
     g->rounds.yielded |= readiness == NEXT_TURN;
     return readiness == READY;
@@ -190,7 +202,8 @@ static void execute_read(struct vxc_caller *caller, uint32_t request_id,
                          const struct vxc_message *m)
 {
     struct vxc_gateway *g = caller->gateway;
-    VXC_UNINITIALIZED struct vxc_pending request; /* only the fields that the reply needs are set */
+    VXC_UNINITIALIZED struct vxc_pending_request
+        request; /* only the fields that the reply needs are set */
     VXC_UNINITIALIZED struct vxc_command query;
     VXC_UNINITIALIZED struct vxc_result result;
     const char *text = NULL;
@@ -210,10 +223,11 @@ static void execute_read(struct vxc_caller *caller, uint32_t request_id,
         vxc_legacy_read(caller, request_id, m);
         return;
     }
-    if (!vxc_op_is_on_data(vxc_message_op(m->kind)) && vxc_reply_local(caller, request_id, m)) {
+    if (!vxc_op_is_on_collection_or_counter(vxc_message_op(m->kind)) &&
+        vxc_reply_to_special_read(caller, request_id, m)) {
         return;
     }
-    rv = vxc_route(m, &g->scratch, &query, &text);
+    rv = vxc_route_to_command(m, &g->scratch, &query, &text);
     if (rv != 0) {
         vxc_reply_error(caller, m->kind, request_id, rv, text);
         return;
@@ -234,13 +248,13 @@ static void execute_read(struct vxc_caller *caller, uint32_t request_id,
 static void execute_and_charge(struct vxc_caller *caller, uint32_t request_id,
                                const struct vxc_message *m)
 {
-    const struct read_cost before = cost_so_far(caller->gateway);
+    const struct read_cost before = cumulative_read_cost(caller->gateway);
 
     execute_read(caller, request_id, m);
     charge_read(caller, before);
 }
 
-int vxc_read_refusal(const struct vxc_pending *r)
+int vxc_read_refusal_code(const struct vxc_pending_request *r)
 {
     const struct vxc_gateway *g = r->caller->gateway;
     const uint64_t index = vxc_gateway_applied_index(g);
@@ -248,13 +262,13 @@ int vxc_read_refusal(const struct vxc_pending *r)
     if (r->round > g->rounds.confirmed) {
         return g->rounds.refusal;
     }
-    if (r->state == VXC_PENDING_WAITING && vxc_caller_cap_index(r->caller, index) < index) {
+    if (r->state == VXC_PENDING_WAITING && vxc_caller_cap_reply_index(r->caller, index) < index) {
         return VXC_ENOTPRIMARY;
     }
-    return is_answered_anywhere(r->kind, r->flags) ? 0 : vxc_gateway_check_primary(g);
+    return is_answered_by_any_node(r->kind, r->flags) ? 0 : vxc_gateway_check_primary(g);
 }
 
-void vxc_read_answer(struct vxc_pending *r)
+void vxc_read_answer(struct vxc_pending_request *r)
 {
     struct vxc_message m;
 
@@ -269,7 +283,7 @@ void vxc_read_prefetch(const struct vxc_caller *caller, uint16_t kind, struct vx
     const uint16_t op = vxc_message_op(kind);
 
     if (vxc_gateway_has_state(caller->gateway) && vxc_op_has_effect(op, VXC_EFFECT_GET) &&
-        vxc_op_is_on_data(op)) {
+        vxc_op_is_on_collection_or_counter(op)) {
         struct vxc_reader reader = vxc_reader(payload);
         struct vxc_command query = {.op = op, .namespace_id = caller->namespace_id};
 
@@ -297,7 +311,7 @@ bool vxc_read_dispatch(struct vxc_caller *caller, const struct vxc_frame *frame,
                        const struct vxc_message *m)
 {
     struct vxc_gateway *g = caller->gateway;
-    struct vxc_pending *r;
+    struct vxc_pending_request *r;
     uint64_t round = 0;
     uint8_t flags;
     int rv;
@@ -306,10 +320,10 @@ bool vxc_read_dispatch(struct vxc_caller *caller, const struct vxc_frame *frame,
         return false;
     }
     flags = effective_flags(caller, frame);
-    rv =
-        needs_round(caller, m->kind, flags)
-            ? vxc_rounds_request(g, m->kind == VXC_KIND_PING ? caller->round_spacing_ms : 0, &round)
-            : 0;
+    rv = needs_read_index_round(caller, m->kind, flags)
+             ? vxc_read_round_request(g, m->kind == VXC_KIND_PING ? caller->round_spacing_ms : 0,
+                                      &round)
+             : 0;
     if (caller->head == NULL && rv != 0) {
         vxc_reply_error(caller, m->kind, frame->request_id, rv, NULL);
         return true;
@@ -319,21 +333,21 @@ bool vxc_read_dispatch(struct vxc_caller *caller, const struct vxc_frame *frame,
         execute_and_charge(caller, frame->request_id, m);
         return true;
     }
-    r = vxc_pending_add_waiting(caller, frame, m->kind);
+    r = vxc_pending_add_with_payload(caller, frame, m->kind);
     if (r == NULL) {
         return true; /* out of memory; the connection is closed */
     }
     r->flags = flags;
     r->round = round;
     if (caller->proposed > 0 && vxc_gateway_has_replica(g)) {
-        prepare_between_writes(caller, m);
+        prepare_read_between_writes(caller, m);
     }
     if (rv != 0) {
         vxc_pending_refuse(r, rv, NULL);
     }
     if (caller->head == r) {
         if (round == 0) { /* it waits for a later turn; queuing more would only use memory */
-            vxc_caller_block(caller);
+            vxc_caller_pause_until_drained(caller);
         }
         vxc_caller_drain(caller);
     }
@@ -342,7 +356,7 @@ bool vxc_read_dispatch(struct vxc_caller *caller, const struct vxc_frame *frame,
 
 /* ---- rounds ---- */
 
-int vxc_rounds_request(struct vxc_gateway *g, uint32_t spacing_ms, uint64_t *round)
+int vxc_read_round_request(struct vxc_gateway *g, uint32_t spacing_ms, uint64_t *round)
 {
     int rv;
 
@@ -357,7 +371,8 @@ int vxc_rounds_request(struct vxc_gateway *g, uint32_t spacing_ms, uint64_t *rou
     return rv;
 }
 
-void vxc_rounds_on_frame(struct vxc_caller *caller, const struct vxc_frame *frame, uint64_t idle_ms)
+void vxc_read_round_update_spacing(struct vxc_caller *caller, const struct vxc_frame *frame,
+                                   uint64_t idle_ms)
 {
     const uint64_t timeout_ms = caller->lease->timeout_ms;
     uint64_t round;
@@ -365,8 +380,8 @@ void vxc_rounds_on_frame(struct vxc_caller *caller, const struct vxc_frame *fram
     /* Start an earlier ping's delayed ReadIndex round now, because this response must follow the
      * pong. */
     if (caller->round_spacing_ms != 0 && caller->head != NULL) {
-        (void)vxc_rounds_request(caller->gateway, 0,
-                                 &round); /* on failure, the ping is refused too */
+        (void)vxc_read_round_request(caller->gateway, 0,
+                                     &round); /* on failure, the ping is refused too */
     }
     caller->round_spacing_ms = 0;
     /* Delay only the rounds of idle sessions: a client that pings again immediately is measuring
@@ -398,14 +413,14 @@ static void resume_waiting_callers(struct vxc_gateway *g)
     }
 }
 
-void vxc_rounds_await_entry(struct vxc_gateway *g)
+void vxc_gateway_resume_after_next_entry(struct vxc_gateway *g)
 {
     if (g->rounds.held_index == 0) {
         g->rounds.held_index = vxc_gateway_applied_index(g) + 1;
     }
 }
 
-void vxc_rounds_end_turn(struct vxc_gateway *g)
+void vxc_gateway_resume_at_turn_end(struct vxc_gateway *g)
 {
     g->rounds.work = 0;
     if (g->rounds.held_index != 0 &&
@@ -429,21 +444,21 @@ void vxc_rounds_end_turn(struct vxc_gateway *g)
     }
 }
 
-void vxc_rounds_refuse(struct vxc_gateway *g, uint64_t round, int code)
+void vxc_read_rounds_refuse_up_to(struct vxc_gateway *g, uint64_t round, int code)
 {
     g->rounds.refused = round > g->rounds.refused ? round : g->rounds.refused;
     g->rounds.refusal = code;
     resume_waiting_callers(g);
 }
 
-void vxc_gateway_on_reads(void *data, uint64_t round, int code)
+void vxc_gateway_on_read_round(void *data, uint64_t round, int code)
 {
     struct vxc_gateway *g = data;
 
     vxc_user_changes_enforce(g);
     round += round != 0 ? g->rounds.base : 0;
     if (code != 0) {
-        vxc_rounds_refuse(g, round, code);
+        vxc_read_rounds_refuse_up_to(g, round, code);
         return;
     }
     g->rounds.confirmed = round > g->rounds.confirmed ? round : g->rounds.confirmed;

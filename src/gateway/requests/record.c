@@ -11,7 +11,7 @@
 /* ---- sessions ---- */
 
 /* The namespace id is a session record's second u64. */
-static uint64_t namespace_of(struct vxc_slice record)
+static uint64_t session_record_namespace_id(struct vxc_slice record)
 {
     return record.size < 16 ? 0 : vxc_load_u64(record.data + 8);
 }
@@ -52,7 +52,7 @@ static int session_info(struct vxc_gateway *g, struct vxc_slice record, struct v
     return vxc_reader_ok(&r) ? 0 : VXC_ECORRUPT;
 }
 
-int vxc_record_put(struct vxc_message *record, struct vxc_buffer *out)
+int vxc_record_append_as_item(struct vxc_message *record, struct vxc_buffer *out)
 {
     struct vxc_buffer payload = {0};
     int rv = vxc_message_encode(record, &payload);
@@ -65,7 +65,7 @@ int vxc_record_put(struct vxc_message *record, struct vxc_buffer *out)
 /* ---- locks ---- */
 
 /* The owner's display name: its node id, or else its client name. */
-static struct vxc_slice owner_of(struct vxc_reader *r)
+static struct vxc_slice read_lock_owner_name(struct vxc_reader *r)
 {
     struct vxc_slice node_id = vxc_reader_bytes(r);
     struct vxc_slice name = vxc_reader_bytes(r);
@@ -87,7 +87,7 @@ static int lock_info(struct vxc_slice name, struct vxc_slice record, struct vxc_
     (void)vxc_reader_u64(&r); /* skips the ticket */
     info->since_ms = vxc_reader_u64(&r);
     info->waiting = vxc_reader_u32(&r);
-    info->owner = owner_of(&r);
+    info->owner = read_lock_owner_name(&r);
     VXC_PROCESS_TO_FIELDS(info, vxc_process_decode(vxc_reader_bytes(&r)));
     return vxc_reader_ok(&r) ? 0 : VXC_ECORRUPT;
 }
@@ -104,9 +104,9 @@ static int put_waiter(struct vxc_slice record, struct vxc_buffer *out)
     m.lock_waiter.since_ms = vxc_reader_u64(&r);
     due_ms = vxc_reader_u64(&r);
     m.lock_waiter.wait_ms = due_ms == UINT64_MAX ? -1 : (int64_t)(due_ms - m.lock_waiter.since_ms);
-    m.lock_waiter.owner = owner_of(&r);
+    m.lock_waiter.owner = read_lock_owner_name(&r);
     VXC_PROCESS_TO_FIELDS(&m.lock_waiter, vxc_process_decode(vxc_reader_bytes(&r)));
-    return vxc_reader_ok(&r) ? vxc_record_put(&m, out) : VXC_ECORRUPT;
+    return vxc_reader_ok(&r) ? vxc_record_append_as_item(&m, out) : VXC_ECORRUPT;
 }
 
 /* Converts a list of a lock record and the first page of its waiters to lock_info. */
@@ -136,8 +136,9 @@ static int lock_info_with_waiters(struct vxc_slice name, struct vxc_slice value,
 typedef int (*row_cb)(struct vxc_caller *caller, struct vxc_slice first, struct vxc_slice second,
                       struct vxc_buffer *scratch, struct vxc_buffer *out);
 
-static int session_row(struct vxc_caller *caller, struct vxc_slice first, struct vxc_slice second,
-                       struct vxc_buffer *scratch, struct vxc_buffer *out)
+static int append_session_row(struct vxc_caller *caller, struct vxc_slice first,
+                              struct vxc_slice second, struct vxc_buffer *scratch,
+                              struct vxc_buffer *out)
 {
     struct vxc_message m;
     uint8_t key[8];
@@ -145,16 +146,17 @@ static int session_row(struct vxc_caller *caller, struct vxc_slice first, struct
 
     (void)second;
     (void)scratch;
-    if (rv == 0 && !vxc_permissions_may_see_session(caller, namespace_of(first))) {
+    if (rv == 0 && !vxc_permissions_may_see_session(caller, session_record_namespace_id(first))) {
         return 0;
     }
     vxc_store_be64(key, m.session_info.session);
     rv = rv != 0 ? rv : vxc_buffer_put_bytes(out, vxc_slice(key, sizeof key));
-    return rv != 0 ? rv : vxc_record_put(&m, out);
+    return rv != 0 ? rv : vxc_record_append_as_item(&m, out);
 }
 
-static int lock_row(struct vxc_caller *caller, struct vxc_slice first, struct vxc_slice second,
-                    struct vxc_buffer *scratch, struct vxc_buffer *out)
+static int append_lock_row(struct vxc_caller *caller, struct vxc_slice first,
+                           struct vxc_slice second, struct vxc_buffer *scratch,
+                           struct vxc_buffer *out)
 {
     struct vxc_message m;
     int rv = lock_info(first, second, &m);
@@ -162,12 +164,12 @@ static int lock_row(struct vxc_caller *caller, struct vxc_slice first, struct vx
     (void)caller;
     (void)scratch;
     rv = rv != 0 ? rv : vxc_buffer_put_bytes(out, first);
-    return rv != 0 ? rv : vxc_record_put(&m, out);
+    return rv != 0 ? rv : vxc_record_append_as_item(&m, out);
 }
 
-static int lock_search_row(struct vxc_caller *caller, struct vxc_slice first,
-                           struct vxc_slice second, struct vxc_buffer *scratch,
-                           struct vxc_buffer *out)
+static int append_lock_search_row(struct vxc_caller *caller, struct vxc_slice first,
+                                  struct vxc_slice second, struct vxc_buffer *scratch,
+                                  struct vxc_buffer *out)
 {
     struct vxc_reader r = vxc_reader(second);
     const struct vxc_slice namespace_name = vxc_reader_bytes(&r);
@@ -179,12 +181,12 @@ static int lock_search_row(struct vxc_caller *caller, struct vxc_slice first,
 
     m.lock_info.namespace_name = namespace_name;
     rv = rv != 0 ? rv : vxc_buffer_put_bytes(out, first);
-    return rv != 0 ? rv : vxc_record_put(&m, out);
+    return rv != 0 ? rv : vxc_record_append_as_item(&m, out);
 }
 
-static int registration_row(struct vxc_caller *caller, struct vxc_slice first,
-                            struct vxc_slice second, struct vxc_buffer *scratch,
-                            struct vxc_buffer *out)
+static int append_registration_row(struct vxc_caller *caller, struct vxc_slice first,
+                                   struct vxc_slice second, struct vxc_buffer *scratch,
+                                   struct vxc_buffer *out)
 {
     int rv = second.size < 8 ? VXC_ECORRUPT : vxc_buffer_put_bytes(out, first);
 
@@ -196,7 +198,8 @@ static int registration_row(struct vxc_caller *caller, struct vxc_slice first,
     return rv != 0 ? rv : vxc_buffer_put_bytes(out, vxc_slice(second.data + 8, second.size - 8));
 }
 
-int vxc_reply_registrations(struct vxc_slice view, struct vxc_buffer *out, struct vxc_list *pairs)
+int vxc_reply_encode_registrations(struct vxc_slice view, struct vxc_buffer *out,
+                                   struct vxc_list *pairs)
 {
     struct vxc_slice node_id;
     struct vxc_slice registration;
@@ -206,18 +209,19 @@ int vxc_reply_registrations(struct vxc_slice view, struct vxc_buffer *out, struc
     pairs->count = list.count;
     vxc_buffer_clear(out);
     while (rv == 0 && vxc_list_next_pair(&list, &node_id, &registration)) {
-        rv = registration_row(NULL, node_id, registration, NULL, out);
+        rv = append_registration_row(NULL, node_id, registration, NULL, out);
     }
     pairs->raw = vxc_buffer_slice(out);
     return rv;
 }
 
 /* Appends an address and its pairs of node id and registration_info. */
-static int address_row(struct vxc_caller *caller, struct vxc_slice first, struct vxc_slice second,
-                       struct vxc_buffer *scratch, struct vxc_buffer *out)
+static int append_address_row(struct vxc_caller *caller, struct vxc_slice first,
+                              struct vxc_slice second, struct vxc_buffer *scratch,
+                              struct vxc_buffer *out)
 {
     struct vxc_list pairs;
-    int rv = vxc_reply_registrations(second, &caller->gateway->scratch, &pairs);
+    int rv = vxc_reply_encode_registrations(second, &caller->gateway->scratch, &pairs);
 
     vxc_buffer_clear(scratch);
     rv = rv != 0 ? rv : vxc_buffer_put_u32(scratch, pairs.count);
@@ -227,8 +231,9 @@ static int address_row(struct vxc_caller *caller, struct vxc_slice first, struct
 }
 
 /* Copies a row unchanged, such as usage_info, which the state machine encodes itself. */
-static int plain_row(struct vxc_caller *caller, struct vxc_slice first, struct vxc_slice second,
-                     struct vxc_buffer *scratch, struct vxc_buffer *out)
+static int append_row_unchanged(struct vxc_caller *caller, struct vxc_slice first,
+                                struct vxc_slice second, struct vxc_buffer *scratch,
+                                struct vxc_buffer *out)
 {
     const int rv = vxc_buffer_put_bytes(out, first);
 
@@ -236,17 +241,18 @@ static int plain_row(struct vxc_caller *caller, struct vxc_slice first, struct v
     return rv != 0 ? rv : vxc_buffer_put_bytes(out, second);
 }
 
-static int namespace_row(struct vxc_caller *caller, struct vxc_slice first, struct vxc_slice second,
-                         struct vxc_buffer *scratch, struct vxc_buffer *out)
+static int append_namespace_row(struct vxc_caller *caller, struct vxc_slice first,
+                                struct vxc_slice second, struct vxc_buffer *scratch,
+                                struct vxc_buffer *out)
 {
     return vxc_permissions_may_see_namespace(caller, first)
-               ? plain_row(caller, first, second, scratch, out)
+               ? append_row_unchanged(caller, first, second, scratch, out)
                : 0;
 }
 
 /* Reads grants, tokens or certificates. A user created with the flag to keep that list stores it as
  * zero bytes. */
-static int read_user_list(struct vxc_reader *row, struct vxc_list *list)
+static int read_list_in_user_row(struct vxc_reader *row, struct vxc_list *list)
 {
     const struct vxc_slice bytes = vxc_reader_bytes(row);
 
@@ -254,8 +260,9 @@ static int read_user_list(struct vxc_reader *row, struct vxc_list *list)
     return bytes.size == 0 && vxc_reader_ok(row) ? 0 : vxc_list_read_items(bytes, list);
 }
 
-static int user_row(struct vxc_caller *caller, struct vxc_slice first, struct vxc_slice second,
-                    struct vxc_buffer *scratch, struct vxc_buffer *out)
+static int append_user_row(struct vxc_caller *caller, struct vxc_slice first,
+                           struct vxc_slice second, struct vxc_buffer *scratch,
+                           struct vxc_buffer *out)
 {
     struct vxc_message m = vxc_message_of(VXC_KIND_USER_INFO);
     struct vxc_reader r = vxc_reader(second);
@@ -265,12 +272,12 @@ static int user_row(struct vxc_caller *caller, struct vxc_slice first, struct vx
     (void)caller;
     (void)scratch;
     m.user_info.changed_index = vxc_reader_u64(&r);
-    rv = read_user_list(&r, &m.user_info.grants);
-    rv = rv != 0 ? rv : read_user_list(&r, &tokens);
-    rv = rv != 0 ? rv : read_user_list(&r, &m.user_info.certificates);
+    rv = read_list_in_user_row(&r, &m.user_info.grants);
+    rv = rv != 0 ? rv : read_list_in_user_row(&r, &tokens);
+    rv = rv != 0 ? rv : read_list_in_user_row(&r, &m.user_info.certificates);
     m.user_info.tokens = tokens.count; /* the hashes are never sent */
     rv = rv != 0 ? rv : vxc_buffer_put_bytes(out, first);
-    return rv != 0 ? rv : vxc_record_put(&m, out);
+    return rv != 0 ? rv : vxc_record_append_as_item(&m, out);
 }
 
 static int put_limit(const struct vxc_gateway *g, struct vxc_limit_view *view,
@@ -283,11 +290,12 @@ static int put_limit(const struct vxc_gateway *g, struct vxc_limit_view *view,
     m.limit_info.resource = (uint8_t)view->resource;
     m.limit_info.limit = view->limit;
     m.limit_info.used = view->used;
-    return rv != 0 ? rv : vxc_record_put(&m, out);
+    return rv != 0 ? rv : vxc_record_append_as_item(&m, out);
 }
 
-static int limit_row(struct vxc_caller *caller, struct vxc_slice first, struct vxc_slice second,
-                     struct vxc_buffer *scratch, struct vxc_buffer *out)
+static int append_limit_row(struct vxc_caller *caller, struct vxc_slice first,
+                            struct vxc_slice second, struct vxc_buffer *scratch,
+                            struct vxc_buffer *out)
 {
     struct vxc_limit_view view;
 
@@ -310,7 +318,7 @@ static void answer_own_limits(struct vxc_caller *caller, uint32_t request_id)
         struct vxc_limit_view view;
 
         if (r == VXC_RESOURCE_NAMESPACE_BYTES
-                ? vxc_levels_may_read(caller->levels) &&
+                ? vxc_permissions_include_read(caller->levels) &&
                       vxc_fsm_namespace_limit(g->options.fsm, caller->namespace_id, &view)
                 : vxc_fsm_user_limit(g->options.fsm, r, user, &view)) {
             rv = put_limit(g, &view, &out);
@@ -342,7 +350,7 @@ static void answer_page(struct vxc_caller *caller, uint32_t request_id, const st
     struct vxc_command query;
     struct vxc_result result;
     const char *text = NULL;
-    int rv = vxc_route(m, &g->scratch, &query, &text);
+    int rv = vxc_route_to_command(m, &g->scratch, &query, &text);
 
     query.namespace_id = caller->namespace_id;
     if ((m->kind == VXC_KIND_LOCK_SEARCH || m->kind == VXC_KIND_NAMESPACE_USAGE) &&
@@ -380,8 +388,8 @@ static void answer_page(struct vxc_caller *caller, uint32_t request_id, const st
 }
 
 /* Sends a session or lock record as a value_reply; absent if there is none. */
-static void answer_record(struct vxc_caller *caller, uint32_t request_id,
-                          const struct vxc_message *m)
+static void answer_session_or_lock_get(struct vxc_caller *caller, uint32_t request_id,
+                                       const struct vxc_message *m)
 {
     struct vxc_gateway *g = caller->gateway;
     struct vxc_message reply = vxc_message_of(VXC_KIND_VALUE_REPLY);
@@ -391,7 +399,7 @@ static void answer_record(struct vxc_caller *caller, uint32_t request_id,
     struct vxc_command query = {0};
     struct vxc_result result;
     const char *text = NULL;
-    int rv = vxc_route(m, &g->scratch, &query, &text);
+    int rv = vxc_route_to_command(m, &g->scratch, &query, &text);
 
     query.namespace_id = caller->namespace_id;
     if (rv == 0) {
@@ -401,7 +409,8 @@ static void answer_record(struct vxc_caller *caller, uint32_t request_id,
     }
     if (rv == 0 && result.found && m->kind == VXC_KIND_SESSION_GET &&
         m->session_get.session != vxc_caller_session(caller)) {
-        result.found = vxc_permissions_may_see_session(caller, namespace_of(result.value));
+        result.found =
+            vxc_permissions_may_see_session(caller, session_record_namespace_id(result.value));
     }
     if (rv == 0 && result.found) {
         rv = m->kind == VXC_KIND_SESSION_GET
@@ -436,7 +445,8 @@ static void answer_status(struct vxc_caller *caller, uint32_t request_id)
 }
 
 /* An unknown node is an absent value, not an error. */
-static void answer_node(struct vxc_caller *caller, uint32_t request_id, const struct vxc_message *m)
+static void answer_node_get(struct vxc_caller *caller, uint32_t request_id,
+                            const struct vxc_message *m)
 {
     struct vxc_message reply = vxc_message_of(VXC_KIND_VALUE_REPLY);
     struct vxc_command query = {
@@ -466,7 +476,8 @@ static void answer_value(struct vxc_caller *caller, uint32_t request_id, struct 
     vxc_reply_message(caller, request_id, 0, &reply);
 }
 
-static int put_snapshot(const struct vxc_snapshot_job_status *view, struct vxc_buffer *out)
+static int append_snapshot_job_status(const struct vxc_snapshot_job_status *view,
+                                      struct vxc_buffer *out)
 {
     struct vxc_message m = vxc_message_of(VXC_KIND_SNAPSHOT_INFO);
     struct vxc_msg_snapshot_info *info = &m.snapshot_info;
@@ -509,11 +520,11 @@ static void answer_snapshot(struct vxc_caller *caller, uint32_t request_id,
         rv = vxc_snapshot_jobs_read(g->options.snapshots, caller, m->snapshot_read.id,
                                     m->snapshot_read.offset, m->snapshot_read.size, &g->scratch,
                                     &err);
-        vxc_snapshot_jobs_release(g->options.snapshots, caller,
-                                  rv == 0 ? m->snapshot_read.offset : 0);
+        vxc_snapshot_jobs_discard_bytes_before(g->options.snapshots, caller,
+                                               rv == 0 ? m->snapshot_read.offset : 0);
     } else {
         rv = rv != 0 ? rv : vxc_snapshot_jobs_poll(g->options.snapshots, caller, id, &view, &err);
-        rv = rv != 0 ? rv : put_snapshot(&view, &g->scratch);
+        rv = rv != 0 ? rv : append_snapshot_job_status(&view, &g->scratch);
     }
     vxc_audit_read(caller, m, id, rv);
     if (rv != 0) {
@@ -529,11 +540,12 @@ static void answer_snapshot_end(struct vxc_caller *caller, uint32_t request_id, 
     struct vxc_message reply = vxc_message_of(VXC_KIND_TRUTH_REPLY);
 
     reply.truth_reply.index = vxc_fsm_applied_index(g->options.fsm);
-    reply.truth_reply.truth = vxc_snapshot_jobs_end(g->options.snapshots, caller, id);
+    reply.truth_reply.truth = vxc_snapshot_jobs_drop(g->options.snapshots, caller, id);
     vxc_reply_message(caller, request_id, 0, &reply);
 }
 
-bool vxc_reply_local(struct vxc_caller *caller, uint32_t request_id, const struct vxc_message *m)
+bool vxc_reply_to_special_read(struct vxc_caller *caller, uint32_t request_id,
+                               const struct vxc_message *m)
 {
     switch (m->kind) {
     case VXC_KIND_STATUS:
@@ -543,42 +555,42 @@ bool vxc_reply_local(struct vxc_caller *caller, uint32_t request_id, const struc
         vxc_membership_list(caller, request_id, 0);
         return true;
     case VXC_KIND_NAMESPACE_LIST:
-        answer_page(caller, request_id, m, true, namespace_row);
+        answer_page(caller, request_id, m, true, append_namespace_row);
         return true;
     case VXC_KIND_USER_LIST:
-        answer_page(caller, request_id, m, true, user_row);
+        answer_page(caller, request_id, m, true, append_user_row);
         return true;
     case VXC_KIND_LIMIT_LIST:
         if ((caller->levels.namespace_wide & VXC_LEVEL_BIT(VXC_LEVEL_MONITOR)) != 0) {
-            answer_page(caller, request_id, m, true, limit_row);
+            answer_page(caller, request_id, m, true, append_limit_row);
         } else {
             answer_own_limits(caller, request_id);
         }
         return true;
     case VXC_KIND_SESSION_LIST:
-        answer_page(caller, request_id, m, false, session_row);
+        answer_page(caller, request_id, m, false, append_session_row);
         return true;
     case VXC_KIND_LOCK_LIST:
-        answer_page(caller, request_id, m, true, lock_row);
+        answer_page(caller, request_id, m, true, append_lock_row);
         return true;
     case VXC_KIND_LOCK_SEARCH:
-        answer_page(caller, request_id, m, true, lock_search_row);
+        answer_page(caller, request_id, m, true, append_lock_search_row);
         return true;
     case VXC_KIND_NAMESPACE_USAGE:
-        answer_page(caller, request_id, m, true, plain_row);
+        answer_page(caller, request_id, m, true, append_row_unchanged);
         return true;
     case VXC_KIND_CONNECTION_LIST:
         vxc_connection_list_answer(caller, request_id, &m->connection_list);
         return true;
     case VXC_KIND_REGISTRATION_GET:
-        answer_page(caller, request_id, m, true, registration_row);
+        answer_page(caller, request_id, m, true, append_registration_row);
         return true;
     case VXC_KIND_REGISTRATION_LIST:
-        answer_page(caller, request_id, m, true, address_row);
+        answer_page(caller, request_id, m, true, append_address_row);
         return true;
     case VXC_KIND_SESSION_GET:
     case VXC_KIND_LOCK_GET:
-        answer_record(caller, request_id, m);
+        answer_session_or_lock_get(caller, request_id, m);
         return true;
     case VXC_KIND_SNAPSHOT_BEGIN:
     case VXC_KIND_SNAPSHOT_GET:
@@ -590,7 +602,7 @@ bool vxc_reply_local(struct vxc_caller *caller, uint32_t request_id, const struc
         answer_snapshot_end(caller, request_id, m->snapshot_end.id);
         return true;
     case VXC_KIND_NODE_GET:
-        answer_node(caller, request_id, m);
+        answer_node_get(caller, request_id, m);
         return true;
     default:
         return false;

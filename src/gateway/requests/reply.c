@@ -131,7 +131,7 @@ void vxc_reply_error(struct vxc_caller *caller, uint16_t kind, uint32_t request_
     if (kind >= VXC_KIND_ERROR_REPLY) {
         m.kind = VXC_KIND_ERROR_REPLY;
         m.error_reply.code = code;
-        m.error_reply.index = vxc_caller_cap_index(caller, vxc_gateway_applied_index(g));
+        m.error_reply.index = vxc_caller_cap_reply_index(caller, vxc_gateway_applied_index(g));
         m.error_reply.message = vxc_slice_of_string(text);
     } else if (code != VXC_ENOTPRIMARY) {
         m.kind = VXC_KIND_LEGACY_ERROR;
@@ -178,7 +178,7 @@ static int pairs_of_items(struct vxc_slice encoded, bool keys, struct vxc_buffer
 /* Whether a query result holds pairs, or only the keys or values of a page's rows. */
 enum page_content { CONTENT_PAIRS, CONTENT_KEYS, CONTENT_VALUES };
 
-static enum page_content page_content_of(const struct vxc_pending *r)
+static enum page_content page_content_of(const struct vxc_pending_request *r)
 {
     switch (r->kind) {
     case VXC_KIND_SET_SCAN:
@@ -195,7 +195,7 @@ static enum page_content page_content_of(const struct vxc_pending *r)
     }
 }
 
-static int fill_page_reply(struct vxc_caller *caller, const struct vxc_pending *r,
+static int fill_page_reply(struct vxc_caller *caller, const struct vxc_pending_request *r,
                            const struct vxc_result *result, struct vxc_message *m)
 {
     enum page_content content = page_content_of(r);
@@ -257,8 +257,9 @@ static void fill_reply(uint16_t reply, const struct vxc_result *result, struct v
     }
 }
 
-int vxc_reply_transaction(const struct vxc_pending *r, const struct vxc_result *result,
-                          struct vxc_buffer *scratch, struct vxc_message *m)
+int vxc_reply_build_transaction(const struct vxc_pending_request *r,
+                                const struct vxc_result *result, struct vxc_buffer *scratch,
+                                struct vxc_message *m)
 {
     size_t then_count = vxc_load_u16(r->payload);
     size_t else_count = (r->payload_size - 2) / 2 - then_count;
@@ -308,12 +309,12 @@ static void fill_lock_reply(const struct vxc_result *result, struct vxc_message 
     m->lock_reply.queue_position = result->found ? 0 : (uint64_t)result->number;
 }
 
-int vxc_reply_members(struct vxc_gateway *g, const struct vxc_join_reply *join,
-                      struct vxc_slice list, struct vxc_message *m)
+int vxc_reply_build_members(struct vxc_gateway *g, const struct vxc_join_reply *join,
+                            struct vxc_slice list, struct vxc_message *m)
 {
     if (list.data == NULL) {
-        list =
-            vxc_fsm_members_at(g->options.fsm, join->namespace_id, join->epoch, &g->delivery.view);
+        list = vxc_fsm_node_ids_at_epoch(g->options.fsm, join->namespace_id, join->epoch,
+                                         &g->delivery.view);
     }
     m->kind = VXC_KIND_MEMBERS_REPLY;
     m->members_reply.index = join->index;
@@ -321,7 +322,7 @@ int vxc_reply_members(struct vxc_gateway *g, const struct vxc_join_reply *join,
     return vxc_list_read_items(list, &m->members_reply.nodes);
 }
 
-void vxc_reply_result(struct vxc_caller *caller, const struct vxc_pending *r,
+void vxc_reply_result(struct vxc_caller *caller, const struct vxc_pending_request *r,
                       const struct vxc_result *result)
 {
     uint16_t reply = vxc_message_schema(r->kind)->reply;
@@ -348,10 +349,10 @@ void vxc_reply_result(struct vxc_caller *caller, const struct vxc_pending *r,
 
         if (result->value.data == NULL && caller->early_reply == NULL &&
             !vxc_delivery_catch_up(caller)) {
-            vxc_delivery_queue_join(caller, &join);
+            vxc_delivery_queue_join_reply(caller, &join);
             return;
         }
-        rv = vxc_reply_members(caller->gateway, &join, result->value, &m);
+        rv = vxc_reply_build_members(caller->gateway, &join, result->value, &m);
         break;
     }
     case VXC_KIND_LOCK_REPLY:
@@ -359,7 +360,7 @@ void vxc_reply_result(struct vxc_caller *caller, const struct vxc_pending *r,
         flags = !result->found && result->number > 0 ? VXC_FRAME_MORE : 0;
         break;
     case VXC_KIND_TRANSACTION_REPLY:
-        rv = vxc_reply_transaction(r, result, &caller->gateway->scratch, &m);
+        rv = vxc_reply_build_transaction(r, result, &caller->gateway->scratch, &m);
         break;
     default:
         fill_reply(reply, result, &m);

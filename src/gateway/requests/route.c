@@ -88,7 +88,7 @@ static int route_registration_resync(const struct vxc_message *m, struct vxc_buf
             *text = "resync: every item must be a registration_add";
             return VXC_EINVAL;
         }
-        rv = vxc_route(&item, NULL, &add, text);
+        rv = vxc_route_to_command(&item, NULL, &add, text);
         rv = rv != 0 ? rv : vxc_command_encode(&add, &encoded);
         rv = rv != 0 ? rv : vxc_buffer_put_bytes(scratch, vxc_buffer_slice(&encoded));
         vxc_buffer_free(&encoded);
@@ -149,12 +149,12 @@ static int route_fenced_write(const struct vxc_msg_fenced_write *fenced, struct 
         return fail_invalid(text, "fenced write: 0 is not a fencing token");
     }
     if (list.count != 1 || !vxc_list_next_message(&list, &kind, &payload) ||
-        kind < VXC_KIND_ERROR_REPLY || !vxc_op_is_on_data(vxc_message_op(kind)) ||
+        kind < VXC_KIND_ERROR_REPLY || !vxc_op_is_on_collection_or_counter(vxc_message_op(kind)) ||
         vxc_message_is_read(kind) || vxc_message_decode(kind, payload, &write) != 0) {
         return fail_invalid(text,
                             "fenced write: expected one write to a map, set, multimap or counter");
     }
-    rv = vxc_route(&write, NULL, c, text);
+    rv = vxc_route_to_command(&write, NULL, c, text);
     c->fence = (struct vxc_lock_fence){.token = fenced->token, .lock = fenced->lock};
     return rv;
 }
@@ -207,7 +207,7 @@ static int put_nested_commands(struct vxc_list list, bool compares, struct vxc_b
                     "operations are allowed, except scans and lists";
             rv = VXC_EINVAL;
         } else {
-            rv = vxc_route(&m, NULL, &c, text);
+            rv = vxc_route_to_command(&m, NULL, &c, text);
         }
         vxc_buffer_clear(&encoded);
         rv = rv != 0 ? rv : vxc_command_encode(&c, &encoded);
@@ -258,7 +258,7 @@ int vxc_route_transaction_kinds(const struct vxc_message *m, struct vxc_buffer *
     return rv;
 }
 
-const char *vxc_route_format_error(const struct vxc_message *m, unsigned format)
+const char *vxc_route_state_format_error(const struct vxc_message *m, unsigned format)
 {
     uint16_t op = vxc_message_op(m->kind);
 
@@ -267,7 +267,7 @@ const char *vxc_route_format_error(const struct vxc_message *m, unsigned format)
         struct vxc_slice payload;
         uint16_t kind;
 
-        op = vxc_message_compares_lock(&m->transaction) ? VXC_OP_FENCED_WRITE : op;
+        op = vxc_transaction_has_lock_condition(&m->transaction) ? VXC_OP_FENCED_WRITE : op;
         for (int i = 0; i < 2; i++) {
             while (vxc_op_info(op)->format <= format &&
                    vxc_list_next_message(&lists[i], &kind, &payload)) {
@@ -275,10 +275,10 @@ const char *vxc_route_format_error(const struct vxc_message *m, unsigned format)
             }
         }
     }
-    return vxc_op_info(op)->format > format ? vxc_op_format_error(op) : NULL;
+    return vxc_op_info(op)->format > format ? vxc_op_format_too_old_text(op) : NULL;
 }
 
-static bool creates_implicitly(uint16_t op)
+static bool op_creates_object_implicitly(uint16_t op)
 {
     const uint8_t object = vxc_op_info(op)->object;
 
@@ -286,26 +286,26 @@ static bool creates_implicitly(uint16_t op)
            (object == VXC_OBJECT_MAP || object == VXC_OBJECT_SET || object == VXC_OBJECT_MULTIMAP);
 }
 
-static bool any_creates_implicitly(struct vxc_list operations)
+static bool any_op_creates_object_implicitly(struct vxc_list operations)
 {
     struct vxc_slice payload;
     uint16_t kind;
 
     while (vxc_list_next_message(&operations, &kind, &payload)) {
-        if (creates_implicitly(vxc_message_op(kind))) {
+        if (op_creates_object_implicitly(vxc_message_op(kind))) {
             return true;
         }
     }
     return false;
 }
 
-bool vxc_route_may_create(const struct vxc_message *m, const struct vxc_command *c)
+bool vxc_route_may_create_object(const struct vxc_message *m, const struct vxc_command *c)
 {
     if (m->kind != VXC_KIND_TRANSACTION) {
-        return creates_implicitly(c->op);
+        return op_creates_object_implicitly(c->op);
     }
-    return any_creates_implicitly(m->transaction.then_operations) ||
-           any_creates_implicitly(m->transaction.else_operations);
+    return any_op_creates_object_implicitly(m->transaction.then_operations) ||
+           any_op_creates_object_implicitly(m->transaction.else_operations);
 }
 
 /* Validates and completes the command. Not inlined, so that a get does not pay for its stack
@@ -314,7 +314,7 @@ __attribute__((noinline)) static int complete_command(const struct vxc_message *
                                                       struct vxc_buffer *scratch,
                                                       struct vxc_command *c, const char **text)
 {
-    if (c->a < 0 && c->a != VXC_COMMAND_KEEP_TTL && vxc_op_stores_entry(c->op)) {
+    if (c->a < 0 && c->a != VXC_COMMAND_KEEP_TTL && vxc_op_stores_map_entry(c->op)) {
         return fail_invalid(text, "the TTL is too long; use 0 for no expiry");
     }
     switch (m->kind) {
@@ -372,8 +372,8 @@ __attribute__((noinline)) static int complete_command(const struct vxc_message *
     }
 }
 
-int vxc_route(const struct vxc_message *m, struct vxc_buffer *scratch, struct vxc_command *c,
-              const char **text)
+int vxc_route_to_command(const struct vxc_message *m, struct vxc_buffer *scratch,
+                         struct vxc_command *c, const char **text)
 {
     fill_command(m, c);
     if (scratch != NULL) {

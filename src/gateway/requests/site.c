@@ -21,7 +21,7 @@ void vxc_site_update_epoch(struct vxc_gateway *g)
     }
 }
 
-void vxc_site_refuse_outdated(struct vxc_caller *caller, const struct vxc_frame *frame)
+void vxc_site_refuse_old_epoch(struct vxc_caller *caller, const struct vxc_frame *frame)
 {
     vxc_pending_refuse_frame(caller, frame, VXC_ENOTPRIMARY, NULL);
     vxc_caller_close_when_idle(caller, VXC_ENOTPRIMARY,
@@ -30,13 +30,13 @@ void vxc_site_refuse_outdated(struct vxc_caller *caller, const struct vxc_frame 
 
 /* Checks the site name and the members' versions. An old member would otherwise appear as an
  * unknown site. */
-static int check_request(const struct vxc_gateway *g, struct vxc_slice name,
-                         char site[VXC_SITE_TEXT_SIZE], struct vxc_error *err)
+static int check_site_name_and_support(const struct vxc_gateway *g, struct vxc_slice name,
+                                       char site[VXC_SITE_TEXT_SIZE], struct vxc_error *err)
 {
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
     const uint32_t count = vxc_replica_members(g->options.replica, members);
 
-    vxc_site_copy(site, name);
+    vxc_site_name_copy(site, name);
     if (site[0] == '\0') {
         return vxc_error_set(err, VXC_EINVAL, "invalid site name: expected %s",
                              VXC_SITE_NAME_RULES);
@@ -89,18 +89,18 @@ static int check_sites_recorded(const struct vxc_gateway *g, struct vxc_error *e
                                     "the sites of the members are not recorded yet; retry later");
 }
 
-int vxc_site_switchover(struct vxc_pending *r, struct vxc_slice name,
+int vxc_site_switchover(struct vxc_pending_request *r, struct vxc_slice name,
                         struct vxc_switchover_step *step, struct vxc_error *err)
 {
     const struct vxc_gateway *g = r->caller->gateway;
     char site[VXC_SITE_TEXT_SIZE];
-    int rv = check_request(g, name, site, err);
+    int rv = check_site_name_and_support(g, name, site, err);
 
     rv = rv != 0 ? rv : check_sites_recorded(g, err);
     return rv != 0 ? rv : vxc_replica_switchover(g->options.replica, site, &r->proposal, step, err);
 }
 
-int vxc_site_failover(struct vxc_pending *r, const struct vxc_msg_site_failover *request,
+int vxc_site_failover(struct vxc_pending_request *r, const struct vxc_msg_site_failover *request,
                       struct vxc_error *err)
 {
     struct vxc_gateway *g = r->caller->gateway;
@@ -115,7 +115,7 @@ int vxc_site_failover(struct vxc_pending *r, const struct vxc_msg_site_failover 
     if ((request->flags & ~(uint64_t)VXC_FAILOVER_FLAGS) != 0) {
         return vxc_error_set(err, VXC_EINVAL, "unknown failover flags");
     }
-    rv = check_request(g, request->site, site, err);
+    rv = check_site_name_and_support(g, request->site, site, err);
     rv = rv != 0 ? rv
                  : vxc_replica_failover(g->options.replica, site, (uint32_t)request->flags, err);
     if (rv == 0) {
@@ -125,7 +125,7 @@ int vxc_site_failover(struct vxc_pending *r, const struct vxc_msg_site_failover 
     return rv;
 }
 
-static void answer_failover(const struct vxc_pending *r, const struct vxc_failover *f)
+static void answer_failover(const struct vxc_pending_request *r, const struct vxc_failover *f)
 {
     struct vxc_gateway *g = r->caller->gateway;
     struct vxc_message info = vxc_message_of(VXC_KIND_FAILOVER_INFO);
@@ -158,7 +158,7 @@ void vxc_gateway_on_failover(void *data, const struct vxc_error *err,
                              const struct vxc_failover *failover)
 {
     struct vxc_gateway *g = data;
-    struct vxc_pending *r = g->failover;
+    struct vxc_pending_request *r = g->failover;
 
     if (r == NULL) {
         return; /* its connection has closed */

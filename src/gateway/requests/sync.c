@@ -100,8 +100,8 @@ static void route_operation(const struct vxc_sync_operation *o, struct sync_comm
     }
 }
 
-int vxc_sync_route(struct vxc_gateway *g, const struct vxc_msg_state_sync *sync,
-                   struct vxc_command *command, const char **text)
+int vxc_state_sync_to_command(struct vxc_gateway *g, const struct vxc_msg_state_sync *sync,
+                              struct vxc_command *command, const char **text)
 {
     struct vxc_list list = sync->operations;
     struct vxc_buffer encoded = {0};

@@ -70,17 +70,18 @@ void vxc_caller_set_pause(struct vxc_caller *caller, enum vxc_pause_reason reaso
     vxc_caller_update_pause(caller);
 }
 
-void vxc_caller_block(struct vxc_caller *caller)
+void vxc_caller_pause_until_drained(struct vxc_caller *caller)
 {
     vxc_caller_set_pause(caller, VXC_PAUSE_BLOCKED, true);
 }
 
 /* ---- requests ---- */
 
-struct vxc_pending *vxc_pending_add(struct vxc_caller *caller, const struct vxc_frame *frame)
+struct vxc_pending_request *vxc_pending_add(struct vxc_caller *caller,
+                                            const struct vxc_frame *frame)
 {
     struct vxc_gateway *g = caller->gateway;
-    struct vxc_pending *r = g->free_requests;
+    struct vxc_pending_request *r = g->free_requests;
 
     if (r != NULL) {
         g->free_requests = r->next;
@@ -91,13 +92,13 @@ struct vxc_pending *vxc_pending_add(struct vxc_caller *caller, const struct vxc_
             return NULL;
         }
     }
-    memset(r, 0, offsetof(struct vxc_pending, small));
+    memset(r, 0, offsetof(struct vxc_pending_request, small));
     r->caller = caller;
     r->request_id = frame->request_id;
     r->kind = frame->kind;
     r->flags = frame->flags;
     r->sequence = frame->sequence;
-    r->arrived_us = vxc_gateway_turn_us(g);
+    r->arrived_us = vxc_gateway_cached_now_us(g);
     r->cost = frame->size + (uint32_t)sizeof *r; /* even a ping uses memory */
     if (caller->tail != NULL) {
         caller->tail->next = r;
@@ -116,10 +117,11 @@ struct vxc_pending *vxc_pending_add(struct vxc_caller *caller, const struct vxc_
     return r;
 }
 
-struct vxc_pending *vxc_pending_add_waiting(struct vxc_caller *caller,
-                                            const struct vxc_frame *frame, uint16_t kind)
+struct vxc_pending_request *vxc_pending_add_with_payload(struct vxc_caller *caller,
+                                                         const struct vxc_frame *frame,
+                                                         uint16_t kind)
 {
-    struct vxc_pending *r = vxc_pending_add(caller, frame);
+    struct vxc_pending_request *r = vxc_pending_add(caller, frame);
 
     if (r == NULL) {
         return NULL;
@@ -131,7 +133,7 @@ struct vxc_pending *vxc_pending_add_waiting(struct vxc_caller *caller,
     return r;
 }
 
-static void free_payload(struct vxc_pending *r)
+static void free_payload(struct vxc_pending_request *r)
 {
     if (r->payload != r->small) {
         vxc_free(r->payload);
@@ -139,7 +141,7 @@ static void free_payload(struct vxc_pending *r)
     r->payload = NULL;
 }
 
-static void recycle(struct vxc_pending *r)
+static void return_request_to_pool(struct vxc_pending_request *r)
 {
     struct vxc_caller *caller = r->caller;
     struct vxc_gateway *g = caller->gateway;
@@ -150,7 +152,7 @@ static void recycle(struct vxc_pending *r)
     if (g->failover == r) {
         g->failover = NULL;
     }
-    vxc_slow_on_request_done(r);
+    vxc_slow_request_record_if_slow(r);
     caller->requests--;
     g->busy_callers -= caller->requests == 0;
     caller->bytes -= r->cost;
@@ -158,7 +160,7 @@ static void recycle(struct vxc_pending *r)
     g->stats.inflight_bytes -= r->cost;
     free_payload(r);
     if (r->audit != NULL) {
-        vxc_audit_abandon(r);
+        vxc_audit_abandoned_request(r);
     }
     r->next = g->free_requests;
     g->free_requests = r;
@@ -166,20 +168,20 @@ static void recycle(struct vxc_pending *r)
 
 static void pop_head(struct vxc_caller *caller)
 {
-    struct vxc_pending *r = caller->head;
+    struct vxc_pending_request *r = caller->head;
 
     caller->head = r->next;
     if (caller->head == NULL) {
         caller->tail = NULL;
     }
-    recycle(r);
+    return_request_to_pool(r);
 }
 
 /* Unlinks and recycles a request that is not the head. */
-static void remove_request(struct vxc_pending *r)
+static void remove_request(struct vxc_pending_request *r)
 {
     struct vxc_caller *caller = r->caller;
-    struct vxc_pending *before = caller->head;
+    struct vxc_pending_request *before = caller->head;
 
     while (before->next != r) {
         before = before->next;
@@ -188,10 +190,10 @@ static void remove_request(struct vxc_pending *r)
     if (caller->tail == r) {
         caller->tail = before;
     }
-    recycle(r);
+    return_request_to_pool(r);
 }
 
-int vxc_pending_save_payload(struct vxc_pending *r, struct vxc_slice bytes)
+int vxc_pending_save_payload(struct vxc_pending_request *r, struct vxc_slice bytes)
 {
     uint8_t *copy = bytes.size <= sizeof r->small ? r->small : vxc_malloc(bytes.size);
 
@@ -233,7 +235,7 @@ static bool defer_requests(struct vxc_caller *caller)
 /* ---- early execution and write admission ---- */
 
 /* Buffers the reply in place of the request's payload, and counts it as in-flight bytes. */
-static void buffer_reply(struct vxc_pending *r, struct vxc_buffer *reply)
+static void buffer_reply(struct vxc_pending_request *r, struct vxc_buffer *reply)
 {
     struct vxc_caller *caller = r->caller;
 
@@ -247,7 +249,7 @@ static void buffer_reply(struct vxc_pending *r, struct vxc_buffer *reply)
     r->state = VXC_PENDING_READY;
 }
 
-static void add_to_waiting(struct vxc_caller *caller)
+static void add_to_waiting_callers(struct vxc_caller *caller)
 {
     if (!caller->awaits_round) {
         TAILQ_INSERT_TAIL(&caller->gateway->rounds.callers, caller, waiting_link);
@@ -257,7 +259,7 @@ static void add_to_waiting(struct vxc_caller *caller)
 
 /* Executes the reads from `r` up to the next proposed write, which may be applied before their
  * round is confirmed. Returns false if some could not execute. */
-static bool execute_reads_early(struct vxc_pending *r)
+static bool execute_reads_early(struct vxc_pending_request *r)
 {
     for (; r != NULL && r->state != VXC_PENDING_PROPOSED; r = r->next) {
         if (r->state == VXC_PENDING_WAITING && !vxc_pending_is_blocking(r->kind)) {
@@ -267,7 +269,7 @@ static bool execute_reads_early(struct vxc_pending *r)
                 return false;
             }
             if (!vxc_read_may_execute(r->caller, r->kind, vxc_slice(r->payload, r->payload_size))) {
-                add_to_waiting(r->caller);
+                add_to_waiting_callers(r->caller);
                 return false;
             }
             if (r->caller->bytes > VXC_CONN_INFLIGHT_BYTES_MAX + VXC_CONN_OUTBOUND_BYTES_MAX) {
@@ -287,11 +289,12 @@ bool vxc_write_must_wait(const struct vxc_gateway *g, enum vxc_write_class write
                          uint64_t size)
 {
     return vxc_gateway_has_replica(g) &&
-           (vxc_replica_prepares_remote_transfer(g->options.replica) ||
+           (vxc_replica_is_preparing_site_transfer(g->options.replica) ||
             vxc_replica_write_must_wait(g->options.replica, write_class, size));
 }
 
-static bool awaits_reclaim(const struct vxc_caller *caller, uint16_t kind, uint64_t size)
+static bool write_awaits_marked_row_deletion(const struct vxc_caller *caller, uint16_t kind,
+                                             uint64_t size)
 {
     const struct vxc_gateway *g = caller->gateway;
 
@@ -308,14 +311,14 @@ static bool prefetch_write(struct vxc_caller *caller, uint16_t kind, struct vxc_
     if (caller->cold.is_prefetched || VXC_PLANTED(cold_write_is_proposed)) {
         return true;
     }
-    if (vxc_cold_turn_is_full(&caller->gateway->cold)) {
-        vxc_cold_yield(caller);
-        add_to_waiting(caller);
-        vxc_caller_block(caller);
+    if (vxc_disk_stall_turn_limit_reached(&caller->gateway->cold)) {
+        vxc_disk_stall_defer_request(caller);
+        add_to_waiting_callers(caller);
+        vxc_caller_pause_until_drained(caller);
         return false;
     }
     command->namespace_id = kind < VXC_KIND_ERROR_REPLY ? 0 : caller->namespace_id;
-    caller->cold.is_prefetched = vxc_cold_prefetch(caller, command, &caller->cold.write);
+    caller->cold.is_prefetched = vxc_disk_stall_prefetch_rows(caller, command, &caller->cold.write);
     return caller->cold.is_prefetched;
 }
 
@@ -324,7 +327,7 @@ bool vxc_caller_admit_write(struct vxc_caller *caller, const struct vxc_message 
     struct vxc_gateway *g = caller->gateway;
     struct vxc_command command;
     const char *ignored;
-    const bool is_valid = vxc_route(m, &g->scratch, &command, &ignored) == 0;
+    const bool is_valid = vxc_route_to_command(m, &g->scratch, &command, &ignored) == 0;
     /* A legacy state sync, whose command is not built yet, and an invalid request are assumed to
      * grow the state. */
     const enum vxc_write_class write_class =
@@ -332,34 +335,35 @@ bool vxc_caller_admit_write(struct vxc_caller *caller, const struct vxc_message 
     uint64_t *held_size = &g->rounds.held_write_sizes[write_class];
 
     if (is_valid && !prefetch_write(caller, m->kind, &command)) {
-        vxc_conn_put_back(caller->conn);
+        vxc_conn_pause_and_redeliver_frame(caller->conn);
         return false;
     }
-    if (vxc_user_change_blocks(caller, NULL) ||
+    if (vxc_user_change_blocks_caller(caller, NULL) ||
         (vxc_is_user_change(m->kind) && vxc_user_change_must_wait(g))) {
-        add_to_waiting(caller);
+        add_to_waiting_callers(caller);
     } else if (vxc_write_must_wait(g, write_class, size)) {
         *held_size = vxc_max_u64(*held_size, size + 1);
-        add_to_waiting(caller);
-    } else if (vxc_write_class_grows(write_class) && awaits_reclaim(caller, m->kind, size)) {
-        vxc_rounds_await_entry(g);
-        add_to_waiting(caller);
+        add_to_waiting_callers(caller);
+    } else if (vxc_write_class_grows_state(write_class) &&
+               write_awaits_marked_row_deletion(caller, m->kind, size)) {
+        vxc_gateway_resume_after_next_entry(g);
+        add_to_waiting_callers(caller);
     } else if (caller->proposed > 0 ? caller->scans <= VXC_CONN_SCANS_BETWEEN_WRITES_MAX
                                     : execute_reads_early(caller->head)) {
-        if (vxc_fairness_admit(caller, size)) {
+        if (vxc_write_fairness_admit(caller, size)) {
             caller->cold.is_prefetched = false;
             return true;
         }
         caller->pause_reasons |= VXC_PAUSE_WRITE_QUEUE;
-        vxc_conn_put_back(caller->conn); /* also pauses */
+        vxc_conn_pause_and_redeliver_frame(caller->conn); /* also pauses */
         return false;
     }
-    vxc_conn_put_back(caller->conn);
-    vxc_caller_block(caller);
+    vxc_conn_pause_and_redeliver_frame(caller->conn);
+    vxc_caller_pause_until_drained(caller);
     return false;
 }
 
-static void remove_from_waiting(struct vxc_caller *caller)
+static void remove_from_waiting_callers(struct vxc_caller *caller)
 {
     if (caller->awaits_round) {
         TAILQ_REMOVE(&caller->gateway->rounds.callers, caller, waiting_link);
@@ -369,7 +373,7 @@ static void remove_from_waiting(struct vxc_caller *caller)
 
 /* ---- the front of the FIFO ---- */
 
-static bool reads_state(const struct vxc_pending *r)
+static bool reads_state(const struct vxc_pending_request *r)
 {
     return r->state == VXC_PENDING_BEGUN ||
            (r->state == VXC_PENDING_WAITING && !vxc_pending_is_blocking(r->kind));
@@ -377,34 +381,36 @@ static bool reads_state(const struct vxc_pending *r)
 
 /* True for a request that is never answered because its connection's user or certificate has
  * changed. The client resends it on its next connection. */
-static bool is_dropped(const struct vxc_caller *caller, const struct vxc_pending *r)
+static bool is_dropped_by_identity_change(const struct vxc_caller *caller,
+                                          const struct vxc_pending_request *r)
 {
     return caller->is_outdated &&
            (r->state == VXC_PENDING_WAITING || r->state == VXC_PENDING_BEGUN);
 }
 
 /* `r` must still be waiting with its payload. */
-static bool awaits_user_change(const struct vxc_caller *caller, const struct vxc_pending *r)
+static bool awaits_user_change(const struct vxc_caller *caller, const struct vxc_pending_request *r)
 {
     struct vxc_message m;
 
     /* cannot fail: it was decoded on arrival */
     vxc_check(vxc_message_decode(r->kind, vxc_slice(r->payload, r->payload_size), &m) == 0);
-    return vxc_user_change_blocks(caller, r->kind == VXC_KIND_HELLO ? &m : NULL);
+    return vxc_user_change_blocks_caller(caller, r->kind == VXC_KIND_HELLO ? &m : NULL);
 }
 
 /* Whether the request at the front must still wait. If so, arranges for it to be resumed. */
-static bool must_wait(struct vxc_caller *caller, const struct vxc_pending *r)
+static bool front_request_must_wait(struct vxc_caller *caller, const struct vxc_pending_request *r)
 {
     const struct vxc_gateway *g = caller->gateway;
     const bool is_settled = r->round <= g->rounds.confirmed || r->round <= g->rounds.refused;
 
-    if (r->state == VXC_PENDING_PROPOSED || r->state == VXC_PENDING_HELD || is_dropped(caller, r)) {
+    if (r->state == VXC_PENDING_PROPOSED || r->state == VXC_PENDING_HELD ||
+        is_dropped_by_identity_change(caller, r)) {
         return true;
     }
     if (r->state == VXC_PENDING_WAITING && vxc_pending_is_blocking(r->kind) &&
         awaits_user_change(caller, r)) {
-        add_to_waiting(caller);
+        add_to_waiting_callers(caller);
         return true;
     }
     if (is_settled &&
@@ -412,7 +418,7 @@ static bool must_wait(struct vxc_caller *caller, const struct vxc_pending *r)
          vxc_read_may_execute(caller, r->kind, vxc_slice(r->payload, r->payload_size)))) {
         return false;
     }
-    add_to_waiting(caller);
+    add_to_waiting_callers(caller);
     if (caller->proposed > 0 &&
         (r->state == VXC_PENDING_WAITING || r->state == VXC_PENDING_REFUSED)) {
         (void)execute_reads_early(caller->head);
@@ -420,13 +426,13 @@ static bool must_wait(struct vxc_caller *caller, const struct vxc_pending *r)
     return true;
 }
 
-static void send_refusal(struct vxc_caller *caller, const struct vxc_pending *r)
+static void send_refusal(struct vxc_caller *caller, const struct vxc_pending_request *r)
 {
     const struct vxc_gateway *g = caller->gateway;
 
     if (r->round > g->rounds.confirmed) {
         vxc_reply_error(caller, r->kind, r->request_id, g->rounds.refusal, NULL);
-    } else if (vxc_is_resource_error(r->code) && vxc_lease_may_have_applied(r)) {
+    } else if (vxc_is_resource_error(r->code) && vxc_lease_write_may_have_applied(r)) {
         vxc_reply_error(caller, r->kind, r->request_id, VXC_EBUSY,
                         "busy: an earlier attempt of this write may take effect, and the node "
                         "lacks the disk space or memory to find out; retry later");
@@ -439,9 +445,9 @@ static void send_refusal(struct vxc_caller *caller, const struct vxc_pending *r)
     }
 }
 
-static void answer_front(struct vxc_caller *caller, struct vxc_pending *r)
+static void answer_front_request(struct vxc_caller *caller, struct vxc_pending_request *r)
 {
-    int rv = r->state == VXC_PENDING_READY && r->round == 0 ? 0 : vxc_read_refusal(r);
+    int rv = r->state == VXC_PENDING_READY && r->round == 0 ? 0 : vxc_read_refusal_code(r);
 
     if (r->state == VXC_PENDING_ANSWERED) {
         return;
@@ -454,10 +460,10 @@ static void answer_front(struct vxc_caller *caller, struct vxc_pending *r)
         vxc_reply_buffered(caller, vxc_slice(r->payload, r->payload_size));
     } else if (r->state == VXC_PENDING_BEGUN) {
         struct vxc_gateway *g = caller->gateway;
-        const uint64_t before = vxc_fsm_work(g->options.fsm);
+        const uint64_t before = vxc_fsm_work_done(g->options.fsm);
 
         vxc_session_finish_resume(r);
-        g->rounds.work += vxc_fsm_work(g->options.fsm) - before;
+        g->rounds.work += vxc_fsm_work_done(g->options.fsm) - before;
     } else {
         vxc_read_answer(r);
     }
@@ -465,7 +471,7 @@ static void answer_front(struct vxc_caller *caller, struct vxc_pending *r)
 
 /* The decoded message points into the payload, which vxc_pending_save_payload() would overwrite or
  * free. So the payload is detached from the request first. */
-static void begin_blocking_request(struct vxc_pending *r)
+static void begin_blocking_request(struct vxc_pending_request *r)
 {
     uint8_t small[sizeof r->small];
     uint8_t *payload = r->payload == r->small ? memcpy(small, r->small, sizeof small) : r->payload;
@@ -485,8 +491,8 @@ static void begin_blocking_request(struct vxc_pending *r)
 static void close_if_idle(struct vxc_caller *caller)
 {
     if (vxc_caller_is_paused(caller, VXC_PAUSE_LEAVING) &&
-        (caller->head == NULL || is_dropped(caller, caller->head)) && caller->conn != NULL &&
-        !vxc_delivery_is_behind(caller)) {
+        (caller->head == NULL || is_dropped_by_identity_change(caller, caller->head)) &&
+        caller->conn != NULL && !vxc_delivery_is_behind(caller)) {
         vxc_conn_disconnect(caller->conn, caller->leave_code, caller->leave_reason, true);
     }
 }
@@ -507,7 +513,7 @@ void vxc_caller_close_when_idle(struct vxc_caller *caller, int code, const char 
     close_if_idle(caller);
 }
 
-uint64_t vxc_caller_cap_index(const struct vxc_caller *caller, uint64_t index)
+uint64_t vxc_caller_cap_reply_index(const struct vxc_caller *caller, uint64_t index)
 {
     return vxc_caller_is_paused(caller, VXC_PAUSE_LEAVING) && caller->is_detached &&
                    !VXC_PLANTED(reply_skips_events)
@@ -516,18 +522,18 @@ uint64_t vxc_caller_cap_index(const struct vxc_caller *caller, uint64_t index)
 }
 
 /* Prefetch position ahead of the front, while consecutive reads are answered. */
-struct lookahead {
-    struct vxc_pending *furthest; /* last request prefetched; NULL = none in the FIFO */
-    uint32_t distance;            /* requests between the front and `furthest` */
+struct prefetch_cursor {
+    struct vxc_pending_request *furthest; /* last request prefetched; NULL = none in the FIFO */
+    uint32_t distance;                    /* requests between the front and `furthest` */
 };
 
-static void prefetch_ahead(struct vxc_caller *caller, struct lookahead *o)
+static void prefetch_ahead(struct vxc_caller *caller, struct prefetch_cursor *o)
 {
     if (o->furthest == NULL) {
-        *o = (struct lookahead){.furthest = caller->head};
+        *o = (struct prefetch_cursor){.furthest = caller->head};
     }
     while (o->distance < VXC_FSM_LOOKAHEAD && o->furthest->next != NULL) {
-        const struct vxc_pending *r = o->furthest = o->furthest->next;
+        const struct vxc_pending_request *r = o->furthest = o->furthest->next;
 
         o->distance++;
         if (r->state == VXC_PENDING_WAITING) {
@@ -536,7 +542,7 @@ static void prefetch_ahead(struct vxc_caller *caller, struct lookahead *o)
     }
 }
 
-static void advance_front(struct vxc_caller *caller, struct lookahead *o)
+static void pop_head_and_advance_cursor(struct vxc_caller *caller, struct prefetch_cursor *o)
 {
     if (o->distance == 0) {
         o->furthest = NULL;
@@ -548,12 +554,12 @@ static void advance_front(struct vxc_caller *caller, struct lookahead *o)
 
 void vxc_caller_drain(struct vxc_caller *caller)
 {
-    struct lookahead lookahead = {0};
+    struct prefetch_cursor lookahead = {0};
     bool may_defer = true;
 
     stop_deferring(caller);
-    while (caller->head != NULL && !must_wait(caller, caller->head)) {
-        struct vxc_pending *r = caller->head;
+    while (caller->head != NULL && !front_request_must_wait(caller, caller->head)) {
+        struct vxc_pending_request *r = caller->head;
 
         prefetch_ahead(caller, &lookahead);
 
@@ -569,9 +575,9 @@ void vxc_caller_drain(struct vxc_caller *caller)
                 begin_blocking_request(r);
                 continue; /* recheck the request in its new state */
             }
-            answer_front(caller, r);
+            answer_front_request(caller, r);
         }
-        advance_front(caller, &lookahead);
+        pop_head_and_advance_cursor(caller, &lookahead);
     }
     if (vxc_caller_is_paused(caller, VXC_PAUSE_BLOCKED | VXC_PAUSE_IN_FLIGHT)) {
         vxc_caller_set_pause(caller, VXC_PAUSE_BLOCKED,
@@ -585,21 +591,21 @@ void vxc_caller_drain(struct vxc_caller *caller)
 
 /* In a session, a refusal waits for a ReadIndex round. A deposed primary does not know whether a
  * retried write has been applied, and clients before 0.3.0 renew their lease with any response. */
-void vxc_pending_refuse(struct vxc_pending *r, int code, const char *text)
+void vxc_pending_refuse(struct vxc_pending_request *r, int code, const char *text)
 {
     int rv = 0;
 
     r->round = 0;
     if (code != VXC_ENOTPRIMARY && vxc_caller_session(r->caller) != 0) {
-        rv = vxc_rounds_request(r->caller->gateway, 0, &r->round);
+        rv = vxc_read_round_request(r->caller->gateway, 0, &r->round);
     }
     r->state = VXC_PENDING_REFUSED;
     r->code = rv != 0 ? rv : code;
     r->text = rv != 0 ? NULL : text;
-    vxc_order_on_refusal(r, r->code);
+    vxc_write_order_on_refusal(r, r->code);
 }
 
-void vxc_pending_mark_proposed(struct vxc_pending *r)
+void vxc_pending_mark_proposed(struct vxc_pending_request *r)
 {
     struct vxc_caller *caller = r->caller;
 
@@ -607,14 +613,14 @@ void vxc_pending_mark_proposed(struct vxc_pending *r)
         return; /* already counted at its first stage */
     }
     r->state = VXC_PENDING_PROPOSED;
-    r->proposed_us = vxc_gateway_turn_us(caller->gateway);
+    r->proposed_us = vxc_gateway_cached_now_us(caller->gateway);
     caller->gateway->proposed++;
     caller->proposed++;
     caller->scans = 0;
 }
 
 /* Saves the object name for the slow request log, because a write's payload is not kept. */
-static void save_object_name(struct vxc_pending *r, struct vxc_slice name)
+static void save_object_name(struct vxc_pending_request *r, struct vxc_slice name)
 {
     r->name_size = name.size < sizeof r->name ? (uint32_t)name.size : (uint32_t)sizeof r->name;
     if (r->name_size > 0) {
@@ -622,7 +628,7 @@ static void save_object_name(struct vxc_pending *r, struct vxc_slice name)
     }
 }
 
-void vxc_pending_propose(struct vxc_pending *r, const struct vxc_command *command)
+void vxc_pending_propose(struct vxc_pending_request *r, const struct vxc_command *command)
 {
     int rv = vxc_audit_command(r, command);
 
@@ -640,7 +646,8 @@ void vxc_pending_propose(struct vxc_pending *r, const struct vxc_command *comman
     }
 }
 
-bool vxc_pending_continue(struct vxc_pending *r, const struct vxc_command *command)
+bool vxc_pending_propose_next_stage(struct vxc_pending_request *r,
+                                    const struct vxc_command *command)
 {
     int rv = vxc_replica_propose(r->caller->gateway->options.replica, command, &r->proposal);
 
@@ -652,9 +659,10 @@ bool vxc_pending_continue(struct vxc_pending *r, const struct vxc_command *comma
 
 /* Whether this result precedes those of earlier writes. Only commands that failed before reaching
  * the log return out of order. */
-static bool is_overtaking(const struct vxc_pending *r, const struct vxc_result *result)
+static bool result_overtakes_earlier_writes(const struct vxc_pending_request *r,
+                                            const struct vxc_result *result)
 {
-    const struct vxc_pending *before = r->caller->head;
+    const struct vxc_pending_request *before = r->caller->head;
 
     while (result->code != 0 && before != r && before->state != VXC_PENDING_PROPOSED) {
         before = before->next;
@@ -663,8 +671,8 @@ static bool is_overtaking(const struct vxc_pending *r, const struct vxc_result *
 }
 
 /* The reply is buffered if reads in front still await their round. */
-void vxc_pending_on_result(struct vxc_pending *r, const struct vxc_result *result,
-                           bool (*reply)(struct vxc_pending *, const struct vxc_result *))
+void vxc_pending_on_result(struct vxc_pending_request *r, const struct vxc_result *result,
+                           bool (*reply)(struct vxc_pending_request *, const struct vxc_result *))
 {
     struct vxc_caller *caller = r->caller;
     struct vxc_buffer early = {0};
@@ -710,30 +718,30 @@ void vxc_pending_on_result(struct vxc_pending *r, const struct vxc_result *resul
         return;
     }
     buffer_reply(r, &early);
-    if (caller->proposed > 0 && !is_overtaking(r, result)) {
+    if (caller->proposed > 0 && !result_overtakes_earlier_writes(r, result)) {
         (void)execute_reads_early(r->next);
     }
 }
 
 void vxc_caller_on_close(struct vxc_caller *caller)
 {
-    struct vxc_pending *r = caller->head;
+    struct vxc_pending_request *r = caller->head;
 
     caller->conn = NULL; /* first, so that clearing a pause reason does not resume it */
     stop_deferring(caller);
-    remove_from_waiting(caller);
+    remove_from_waiting_callers(caller);
     vxc_delivery_free(caller);
-    vxc_backlog_forget(caller);
+    vxc_backlog_remove_producer(caller);
     vxc_renewal_untrack(caller);
-    vxc_fairness_forget(caller);
-    vxc_cold_forget(caller);
+    vxc_write_fairness_unpause(caller);
+    vxc_disk_stall_on_close(caller);
     vxc_topology_unsubscribe(caller);
     caller->head = caller->tail = NULL;
     while (r != NULL) {
-        struct vxc_pending *next = r->next;
+        struct vxc_pending_request *next = r->next;
         r->next = NULL;
         if (r->state != VXC_PENDING_PROPOSED) {
-            recycle(r);
+            return_request_to_pool(r);
         } else if (caller->tail != NULL) {
             caller->tail = caller->tail->next = r;
         } else {
@@ -745,7 +753,7 @@ void vxc_caller_on_close(struct vxc_caller *caller)
 
 void vxc_caller_resume(struct vxc_caller *caller)
 {
-    remove_from_waiting(caller);
+    remove_from_waiting_callers(caller);
     if (caller->proposed > 0) {
         (void)execute_reads_early(caller->head);
     }

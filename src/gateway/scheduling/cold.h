@@ -17,15 +17,15 @@
 struct vxc_caller;
 struct vxc_gateway;
 
-struct vxc_cold_share {
+struct vxc_disk_stall_account {
     uint64_t stalled_us; /* loop stall caused since the connection was last resumed */
     /* the rows of the connection's next, postponed write have been prefetched */
     bool is_prefetched;
     struct vxc_prefetch read, write;
-    TAILQ_ENTRY(vxc_caller) paused_link; /* valid with VXC_PAUSE_COLD */
+    TAILQ_ENTRY(vxc_caller) paused_link; /* valid with VXC_PAUSE_DISK_STALL */
 };
 
-struct vxc_cold {
+struct vxc_disk_stall_scheduler {
     TAILQ_HEAD(, vxc_caller) paused;
     /* Stall time in this turn. A request adds at most VXC_STALL_US_PER_STEP, so that one slow read
      * does not block other connections. */
@@ -34,23 +34,23 @@ struct vxc_cold {
 };
 
 /* Whether all requests that could stall must wait for the next turn. */
-static inline bool vxc_cold_turn_is_full(const struct vxc_cold *cold)
+static inline bool vxc_disk_stall_turn_limit_reached(const struct vxc_disk_stall_scheduler *cold)
 {
     return cold->stalled_us >= VXC_READ_WORK_PER_TURN / VXC_WORK_PER_STALLED_US;
 }
 
 /* Defers a request that could stall to a later turn. Pauses the connection if it has stalled the
  * loop at all. */
-void vxc_cold_yield(struct vxc_caller *caller);
+void vxc_disk_stall_defer_request(struct vxc_caller *caller);
 /* Charges a stall of the loop to the connection, and pauses it at VXC_STALL_US_PER_STEP. */
-void vxc_cold_charge(struct vxc_caller *caller, uint64_t stalled_us);
+void vxc_disk_stall_charge(struct vxc_caller *caller, uint64_t stalled_us);
 /* Runs one step of vxc_fsm_prefetch(), charged to the connection. If incomplete, pauses it and
  * returns false. */
-bool vxc_cold_prefetch(struct vxc_caller *caller, const struct vxc_command *command,
-                       struct vxc_prefetch *progress);
+bool vxc_disk_stall_prefetch_rows(struct vxc_caller *caller, const struct vxc_command *command,
+                                  struct vxc_prefetch *progress);
 /* Called when the connection closes. */
-void vxc_cold_forget(struct vxc_caller *caller);
+void vxc_disk_stall_on_close(struct vxc_caller *caller);
 /* Resumes the connection that has waited longest. Called once per turn. */
-void vxc_cold_turn(struct vxc_gateway *gateway);
+void vxc_disk_stall_resume_next(struct vxc_gateway *gateway);
 
 #endif

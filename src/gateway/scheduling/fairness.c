@@ -15,7 +15,7 @@ enum {
 
 /* ---- priorities ---- */
 
-static uint64_t *recent_bytes(const struct vxc_fairness *f, struct vxc_write_usage *usage)
+static uint64_t *recent_bytes(const struct vxc_write_fairness *f, struct vxc_write_usage *usage)
 {
     if (usage->period != f->period) {
         usage->bytes >>= vxc_min_u64(f->period - usage->period, 63);
@@ -29,8 +29,8 @@ static struct vxc_write_usage *namespace_usage(const struct vxc_caller *caller)
     return &caller->gateway->fairness.namespaces[caller->namespace_id % VXC_FAIRNESS_NAMESPACES];
 }
 
-static void charge(const struct vxc_fairness *f, struct vxc_write_usage *usage,
-                   struct vxc_write_usage *heaviest, uint64_t size)
+static void add_write_to_usage(const struct vxc_write_fairness *f, struct vxc_write_usage *usage,
+                               struct vxc_write_usage *heaviest, uint64_t size)
 {
     *recent_bytes(f, usage) += size + ROW_WEIGHT;
     heaviest->bytes = vxc_max_u64(*recent_bytes(f, heaviest), usage->bytes);
@@ -38,7 +38,7 @@ static void charge(const struct vxc_fairness *f, struct vxc_write_usage *usage,
 
 static enum vxc_write_priority priority_of(struct vxc_caller *caller, uint64_t size)
 {
-    struct vxc_fairness *f = &caller->gateway->fairness;
+    struct vxc_write_fairness *f = &caller->gateway->fairness;
 
     if (VXC_PLANTED(writers_have_equal_priority)) {
         return VXC_PRIORITY_LOW;
@@ -60,7 +60,7 @@ static void subtract_saturating(uint64_t *bytes, uint64_t size)
     *bytes -= vxc_min_u64(*bytes, size);
 }
 
-static uint64_t space_for(const struct vxc_gateway *g, enum vxc_write_priority priority)
+static uint64_t write_queue_space_for(const struct vxc_gateway *g, enum vxc_write_priority priority)
 {
     uint64_t space = vxc_gateway_check_primary(g) != 0
                          ? UINT64_MAX
@@ -70,10 +70,10 @@ static uint64_t space_for(const struct vxc_gateway *g, enum vxc_write_priority p
     return space;
 }
 
-static bool take_space(struct vxc_caller *caller, uint64_t size)
+static bool reserve_write_queue_space(struct vxc_caller *caller, uint64_t size)
 {
-    struct vxc_fairness *f = &caller->gateway->fairness;
-    struct vxc_write_share *share = &caller->share;
+    struct vxc_write_fairness *f = &caller->gateway->fairness;
+    struct vxc_write_fairness_account *share = &caller->share;
 
     if (share->credit > 0 && share->credit_turn == f->turn) {
         subtract_saturating(&f->credits, vxc_min_u64(share->credit, size));
@@ -81,7 +81,8 @@ static bool take_space(struct vxc_caller *caller, uint64_t size)
         return true;
     }
     if (f->free_bytes == 0 && f->paused_count == 0) {
-        f->free_bytes = vxc_min_u64(space_for(caller->gateway, VXC_PRIORITY_LOW), FREE_BYTES_MAX);
+        f->free_bytes =
+            vxc_min_u64(write_queue_space_for(caller->gateway, VXC_PRIORITY_LOW), FREE_BYTES_MAX);
     }
     if (f->free_bytes == 0) {
         return false;
@@ -90,25 +91,25 @@ static bool take_space(struct vxc_caller *caller, uint64_t size)
     return true;
 }
 
-bool vxc_fairness_admit(struct vxc_caller *caller, uint64_t size)
+bool vxc_write_fairness_admit(struct vxc_caller *caller, uint64_t size)
 {
-    struct vxc_fairness *f = &caller->gateway->fairness;
+    struct vxc_write_fairness *f = &caller->gateway->fairness;
 
     size += WRITE_OVERHEAD;
-    if (!take_space(caller, size)) {
+    if (!reserve_write_queue_space(caller, size)) {
         caller->share.waiting_size = size;
         TAILQ_INSERT_TAIL(&f->paused, caller, share.paused_link);
         f->paused_count++;
         return false;
     }
-    charge(f, namespace_usage(caller), &f->heaviest_namespace, size);
-    charge(f, &caller->share.usage, &f->heaviest_connection, size);
+    add_write_to_usage(f, namespace_usage(caller), &f->heaviest_namespace, size);
+    add_write_to_usage(f, &caller->share.usage, &f->heaviest_connection, size);
     return true;
 }
 
-void vxc_fairness_forget(struct vxc_caller *caller)
+void vxc_write_fairness_unpause(struct vxc_caller *caller)
 {
-    struct vxc_fairness *f = &caller->gateway->fairness;
+    struct vxc_write_fairness *f = &caller->gateway->fairness;
 
     if (caller->share.waiting_size != 0) {
         caller->share.waiting_size = 0;
@@ -120,10 +121,10 @@ void vxc_fairness_forget(struct vxc_caller *caller)
 
 /* ---- paused connections ---- */
 
-static void resume_priority(struct vxc_gateway *g, enum vxc_write_priority priority)
+static void resume_writers_of_priority(struct vxc_gateway *g, enum vxc_write_priority priority)
 {
-    struct vxc_fairness *f = &g->fairness;
-    uint64_t space = space_for(g, priority);
+    struct vxc_write_fairness *f = &g->fairness;
+    uint64_t space = write_queue_space_for(g, priority);
     struct vxc_caller *next;
 
     for (struct vxc_caller *c = TAILQ_FIRST(&f->paused); c != NULL && space > 0; c = next) {
@@ -134,19 +135,19 @@ static void resume_priority(struct vxc_gateway *g, enum vxc_write_priority prior
             c->share.credit_turn = f->turn;
             f->credits += c->share.credit;
             subtract_saturating(&space, c->share.credit);
-            vxc_fairness_forget(c);
+            vxc_write_fairness_unpause(c);
         }
     }
 }
 
-uint64_t vxc_fairness_turn(struct vxc_gateway *g)
+uint64_t vxc_write_fairness_turn(struct vxc_gateway *g)
 {
-    struct vxc_fairness *f = &g->fairness;
+    struct vxc_write_fairness *f = &g->fairness;
     const uint64_t now_ms = g->last_turn_ms;
 
     f->turn++;
     f->free_bytes = f->credits = 0;
-    const bool is_full = f->paused_count > 0 && space_for(g, VXC_PRIORITY_LOW) == 0;
+    const bool is_full = f->paused_count > 0 && write_queue_space_for(g, VXC_PRIORITY_LOW) == 0;
 
     /* Usage does not decay while the queue is full, or a paused heavy writer would seem light. */
     if (now_ms - f->period_ms >= PERIOD_MS && !is_full) {
@@ -155,13 +156,13 @@ uint64_t vxc_fairness_turn(struct vxc_gateway *g)
     }
     if (f->paused_count > 0 && (!is_full || now_ms - f->scheduled_ms >= SCHEDULE_MS)) {
         f->scheduled_ms = now_ms;
-        resume_priority(g, VXC_PRIORITY_HIGH);
-        resume_priority(g, VXC_PRIORITY_MEDIUM);
-        resume_priority(g, VXC_PRIORITY_LOW);
+        resume_writers_of_priority(g, VXC_PRIORITY_HIGH);
+        resume_writers_of_priority(g, VXC_PRIORITY_MEDIUM);
+        resume_writers_of_priority(g, VXC_PRIORITY_LOW);
     }
     if (f->paused_count == 0) {
         return UINT64_MAX;
     }
-    vxc_replica_note_queue_wait(g->options.replica);
+    vxc_replica_record_write_queue_wait(g->options.replica);
     return SCHEDULE_MS;
 }

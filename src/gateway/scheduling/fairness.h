@@ -25,7 +25,7 @@ struct vxc_write_usage {
     uint64_t bytes, period;
 };
 
-struct vxc_write_share {
+struct vxc_write_fairness_account {
     struct vxc_write_usage usage;
     uint64_t waiting_size; /* size of the write that paused the connection; 0 = not paused */
     uint64_t credit;       /* bytes that may be written regardless of the queue */
@@ -33,7 +33,7 @@ struct vxc_write_share {
     TAILQ_ENTRY(vxc_caller) paused_link;
 };
 
-struct vxc_fairness {
+struct vxc_write_fairness {
     TAILQ_HEAD(, vxc_caller) paused;
     uint64_t paused_count;
     uint64_t turn;
@@ -47,11 +47,11 @@ struct vxc_fairness {
 
 /* Counts a write of this size. If it returns false, put the frame back; the connection is resumed
  * later. */
-bool vxc_fairness_admit(struct vxc_caller *caller, uint64_t size);
+bool vxc_write_fairness_admit(struct vxc_caller *caller, uint64_t size);
 /* Removes the connection from the paused list. */
-void vxc_fairness_forget(struct vxc_caller *caller);
+void vxc_write_fairness_unpause(struct vxc_caller *caller);
 /* Resumes paused writers. Call it once per turn, after apply. Returns the ms until the next call is
  * due. */
-uint64_t vxc_fairness_turn(struct vxc_gateway *gateway);
+uint64_t vxc_write_fairness_turn(struct vxc_gateway *gateway);
 
 #endif

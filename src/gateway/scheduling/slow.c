@@ -16,7 +16,7 @@ enum {
 
 static atomic_uint_fast64_t override_ms = AS_CONFIGURED;
 
-void vxc_slow_set_threshold(uint64_t ms)
+void vxc_slow_request_set_threshold(uint64_t ms)
 {
     atomic_store(&override_ms, ms);
 }
@@ -24,7 +24,7 @@ void vxc_slow_set_threshold(uint64_t ms)
 /* ---- wait causes ---- */
 
 /* Returns what the oldest unapplied entry waits for or, without one, what reads wait for. */
-static enum vxc_wait current_wait(const struct vxc_gateway *g)
+static enum vxc_slow_request_cause current_wait_cause(const struct vxc_gateway *g)
 {
     struct vxc_replica_status status;
     uint64_t next;
@@ -44,7 +44,8 @@ static enum vxc_wait current_wait(const struct vxc_gateway *g)
     return status.durable_index < next ? VXC_WAIT_FLUSH : VXC_WAIT_MAJORITY;
 }
 
-static void begin_span(struct vxc_slow *s, uint64_t since_us, enum vxc_wait wait)
+static void begin_wait_cause_span(struct vxc_slow_request_log *s, uint64_t since_us,
+                                  enum vxc_slow_request_cause wait)
 {
     if (s->spans_total == 0 || s->spans[(s->spans_total - 1) % VXC_SLOW_SPANS].wait != wait) {
         s->spans[s->spans_total % VXC_SLOW_SPANS].since_us = since_us;
@@ -54,10 +55,12 @@ static void begin_span(struct vxc_slow *s, uint64_t since_us, enum vxc_wait wait
 }
 
 /* Returns the cause that accounts for most of the interval. */
-static enum vxc_wait longest_wait(const struct vxc_slow *s, uint64_t from_us, uint64_t to_us)
+static enum vxc_slow_request_cause dominant_wait_cause(const struct vxc_slow_request_log *s,
+                                                       uint64_t from_us, uint64_t to_us)
 {
     uint64_t sums[VXC_WAITS_COUNT] = {0};
-    enum vxc_wait longest = VXC_WAIT_CLIENT; /* the default if nothing else delayed it */
+    enum vxc_slow_request_cause longest =
+        VXC_WAIT_CLIENT; /* the default if nothing else delayed it */
 
     for (uint64_t i = s->spans_total; i > 0 && s->spans_total - i < VXC_SLOW_SPANS; i--) {
         const size_t at = (i - 1) % VXC_SLOW_SPANS;
@@ -69,7 +72,7 @@ static enum vxc_wait longest_wait(const struct vxc_slow *s, uint64_t from_us, ui
         }
     }
     sums[VXC_WAIT_CLIENT] += sums[VXC_WAIT_NOTHING];
-    for (enum vxc_wait wait = VXC_WAIT_CLIENT; wait < VXC_WAITS_COUNT; wait++) {
+    for (enum vxc_slow_request_cause wait = VXC_WAIT_CLIENT; wait < VXC_WAITS_COUNT; wait++) {
         longest = sums[wait] > sums[longest] ? wait : longest;
     }
     return longest;
@@ -78,7 +81,7 @@ static enum vxc_wait longest_wait(const struct vxc_slow *s, uint64_t from_us, ui
 /* ---- requests ---- */
 
 /* Copies the object name: saved for a write, and decoded from the payload for a read. */
-static size_t copy_object_name(const struct vxc_pending *r, char name[VXC_SLOW_NAME_SIZE])
+static size_t copy_object_name(const struct vxc_pending_request *r, char name[VXC_SLOW_NAME_SIZE])
 {
     struct vxc_message m;
     struct vxc_command command = {0};
@@ -88,7 +91,7 @@ static size_t copy_object_name(const struct vxc_pending *r, char name[VXC_SLOW_N
     memcpy(name, r->name, size);
     if (size == 0 && r->state == VXC_PENDING_WAITING && r->payload != NULL &&
         vxc_message_decode(r->kind, vxc_slice(r->payload, r->payload_size), &m) == 0 &&
-        vxc_route(&m, &r->caller->gateway->scratch, &command, &text) == 0 &&
+        vxc_route_to_command(&m, &r->caller->gateway->scratch, &command, &text) == 0 &&
         command.name.size > 0) {
         size = command.name.size < VXC_SLOW_NAME_SIZE ? command.name.size : VXC_SLOW_NAME_SIZE;
         memcpy(name, command.name.data, size);
@@ -96,13 +99,13 @@ static size_t copy_object_name(const struct vxc_pending *r, char name[VXC_SLOW_N
     return size;
 }
 
-void vxc_slow_on_request_done(const struct vxc_pending *r)
+void vxc_slow_request_record_if_slow(const struct vxc_pending_request *r)
 {
     struct vxc_gateway *g = r->caller->gateway;
-    struct vxc_slow *s = &g->slow;
+    struct vxc_slow_request_log *s = &g->slow;
     const uint64_t ms = atomic_load_explicit(&override_ms, memory_order_relaxed);
     const uint64_t threshold_us = (ms == AS_CONFIGURED ? g->options.slow_request_ms : ms) * 1000;
-    const uint64_t now_us = vxc_gateway_turn_us(g);
+    const uint64_t now_us = vxc_gateway_cached_now_us(g);
 
     if (now_us - r->arrived_us < threshold_us || threshold_us == 0 ||
         vxc_membership_is_change(r->kind)) {
@@ -146,10 +149,10 @@ static void format_namespace(const struct vxc_gateway *g, uint64_t id, char *nam
     }
 }
 
-static void log_longest(struct vxc_gateway *g)
+static void log_slowest_request(struct vxc_gateway *g)
 {
     static const char *const waits[] = {"client", "client", "flush", "majority", "apply"};
-    struct vxc_slow *s = &g->slow;
+    struct vxc_slow_request_log *s = &g->slow;
     const struct vxc_message_schema *schema = vxc_message_schema(s->longest.kind);
     char namespace_text[VXC_SLOW_NAME_SIZE + 1];
     char object[VXC_SLOW_NAME_SIZE + 1];
@@ -161,14 +164,14 @@ static void log_longest(struct vxc_gateway *g)
                      " waited_for=%s address=%s left_out=%" PRIu64,
                      schema != NULL ? schema->name : "-", namespace_text, object,
                      (s->longest.ended_us - s->longest.arrived_us) / 1000,
-                     waits[longest_wait(s, s->longest.arrived_us, s->longest.ended_us)],
+                     waits[dominant_wait_cause(s, s->longest.arrived_us, s->longest.ended_us)],
                      s->longest.address, s->total - s->logged - 1);
     s->logged = s->total;
 }
 
-void vxc_slow_turn(struct vxc_gateway *g)
+void vxc_slow_request_turn(struct vxc_gateway *g)
 {
-    struct vxc_slow *s = &g->slow;
+    struct vxc_slow_request_log *s = &g->slow;
     const bool waits = g->proposed > 0 || g->rounds.requested > g->rounds.confirmed;
     uint64_t now_us;
 
@@ -179,14 +182,14 @@ void vxc_slow_turn(struct vxc_gateway *g)
     }
     now_us = g->options.clock->monotonic_ns(g->options.clock->data) / 1000;
     if (now_us / 1000 - g->last_turn_ms >= LONG_TURN_MS) {
-        begin_span(s, g->last_turn_ms * 1000, VXC_WAIT_APPLY);
+        begin_wait_cause_span(s, g->last_turn_ms * 1000, VXC_WAIT_APPLY);
     }
     if (now_us - s->sampled_us >= SAMPLE_INTERVAL_US || !waits) {
         s->sampled_us = now_us;
-        begin_span(s, now_us, current_wait(g));
+        begin_wait_cause_span(s, now_us, current_wait_cause(g));
     }
     if (s->total != s->logged && now_us / 1000 - s->logged_ms >= LOG_INTERVAL_MS) {
         s->logged_ms = now_us / 1000;
-        log_longest(g);
+        log_slowest_request(g);
     }
 }

@@ -2,7 +2,7 @@
  *
  * Only the longest of each second is logged. The cause is found by sampling, at the end of turns,
  * what delays the oldest unapplied entry. Private to src/gateway, except for
- * vxc_slow_set_threshold().
+ * vxc_slow_request_set_threshold().
  */
 #ifndef VXC_GATEWAY_SCHEDULING_SLOW_H
 #define VXC_GATEWAY_SCHEDULING_SLOW_H
@@ -11,14 +11,14 @@
 #include <stdint.h>
 
 /* Overrides slow_request_ms for all nodes in the process; 0 = no request is slow. Thread-safe. */
-void vxc_slow_set_threshold(uint64_t ms);
+void vxc_slow_request_set_threshold(uint64_t ms);
 
 /* ---- for the gateway ---- */
 
 struct vxc_gateway;
-struct vxc_pending;
+struct vxc_pending_request;
 
-enum vxc_wait {
+enum vxc_slow_request_cause {
     VXC_WAIT_NOTHING,
     VXC_WAIT_CLIENT,   /* the client does not read its replies */
     VXC_WAIT_FLUSH,    /* this node's log flush */
@@ -29,11 +29,11 @@ enum vxc_wait {
 
 enum { VXC_SLOW_SPANS = 64, VXC_SLOW_NAME_SIZE = 48 };
 
-struct vxc_slow {
+struct vxc_slow_request_log {
     /* Ring of recent wait causes. Each span ends where the next begins. */
     struct {
         uint64_t since_us;
-        enum vxc_wait wait;
+        enum vxc_slow_request_cause wait;
     } spans[VXC_SLOW_SPANS];
     uint64_t spans_total;
     uint64_t sampled_us;
@@ -52,8 +52,8 @@ struct vxc_slow {
 };
 
 /* Records a finished request, answered or not, if it was slow. */
-void vxc_slow_on_request_done(const struct vxc_pending *request);
+void vxc_slow_request_record_if_slow(const struct vxc_pending_request *request);
 /* Samples the wait cause and logs if due. Called at the end of each turn. */
-void vxc_slow_turn(struct vxc_gateway *gateway);
+void vxc_slow_request_turn(struct vxc_gateway *gateway);
 
 #endif

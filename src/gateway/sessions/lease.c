@@ -23,13 +23,14 @@ enum { CHECK_MS_MIN = 20, CHECK_MS_MAX = 1000 };
 _Static_assert(CHECK_MS_MAX < VXC_LEASE_PAUSE_MS, "an idle loop must not count as paused");
 /* Close markers for an application node's info. They are white space, so that JSON stays valid for
  * clients that ignore them. */
-enum { MARK_CLOSED = ' ', MARK_OUTLASTED = '\t' };
+enum { MARKER_CLOSED = ' ', MARKER_OUTLASTED = '\t' };
 
 /* Returns the time since the last turn if that is unusually long, otherwise 0. */
 static uint64_t loop_gap_ms(const struct vxc_gateway *g, uint64_t now_ms)
 {
-    return g->last_turn_ms != 0 ? vxc_loop_gap_pause(g->last_turn_ms, now_ms, VXC_LEASE_PAUSE_MS)
-                                : 0;
+    return g->last_turn_ms != 0
+               ? vxc_loop_gap_if_over_limit(g->last_turn_ms, now_ms, VXC_LEASE_PAUSE_MS)
+               : 0;
 }
 
 struct vxc_lease *vxc_lease_find(struct vxc_gateway *g, uint64_t session)
@@ -111,7 +112,7 @@ void vxc_lease_detach(struct vxc_caller *caller)
         vxc_free(lease->unsettled.user);
         lease->unsettled.user = vxc_strdup(vxc_identity_name(caller));
     }
-    for (struct vxc_pending *r = caller->head; r != NULL; r = r->next) {
+    for (struct vxc_pending_request *r = caller->head; r != NULL; r = r->next) {
         if (r->state == VXC_PENDING_PROPOSED && !vxc_pending_is_blocking(r->kind)) {
             r->session = lease->session;
             lease->unsettled.count++;
@@ -127,7 +128,7 @@ void vxc_lease_detach(struct vxc_caller *caller)
 
 /* Applies only to clients that keep abandoned connections open. Others reset them, and do not
  * expect a resume to be refused as too old. */
-bool vxc_lease_supersedes(const struct vxc_lease *lease, const struct vxc_caller *caller)
+bool vxc_lease_supersedes_connection(const struct vxc_lease *lease, const struct vxc_caller *caller)
 {
     return (caller->features & VXC_FEATURE_PARKING) != 0 && caller->serial < lease->serial_min &&
            !VXC_PLANTED(lease_stale_resume_accepted);
@@ -135,7 +136,7 @@ bool vxc_lease_supersedes(const struct vxc_lease *lease, const struct vxc_caller
 
 /* Only earlier connections can have attempts in flight: those on this one precede the request, and
  * a ready primary has applied those of earlier terms. */
-bool vxc_lease_may_have_applied(const struct vxc_pending *r)
+bool vxc_lease_write_may_have_applied(const struct vxc_pending_request *r)
 {
     const struct vxc_lease *lease = r->caller->lease;
 
@@ -152,7 +153,7 @@ bool vxc_lease_may_have_applied(const struct vxc_pending *r)
 /* Records when a live client without VXC_FEATURE_PARKING may close its connection because the
  * server seems silent. It waits VXC_CLIENT_SILENCE_MS or a quarter of its timeout, and pings after
  * a third. */
-static void record_stall(struct vxc_lease *lease, uint64_t now_ms)
+static void note_if_client_may_reconnect(struct vxc_lease *lease, uint64_t now_ms)
 {
     const struct vxc_caller *c = lease->callers;
     const uint64_t threshold_ms = vxc_min_u64(VXC_CLIENT_SILENCE_MS, lease->timeout_ms / 4) / 2;
@@ -177,7 +178,7 @@ void vxc_lease_on_close(struct vxc_caller *caller, int code)
     if (lease == NULL) {
         return;
     }
-    record_stall(lease, vxc_gateway_now_ms(g));
+    note_if_client_may_reconnect(lease, vxc_gateway_now_ms(g));
     vxc_lease_detach(caller);
     if (lease->callers == NULL && code == VXC_ECLOSED && !caller->waives_grace &&
         (lease->grace.expire_ms != 0 || lease->grace.withdraw_ms != 0 ||
@@ -231,7 +232,7 @@ void vxc_leases_restart(struct vxc_gateway *g)
 /* Like a resume, its announcement in an authenticated hello postpones the expiry of an earlier
  * primary's sessions, at most once per session. Clients that share a slow processor may all send
  * hellos before any resumes. */
-void vxc_leases_on_announcement(struct vxc_caller *caller)
+void vxc_leases_on_resume_announced(struct vxc_caller *caller)
 {
     struct vxc_gateway *g = caller->gateway;
 
@@ -290,7 +291,8 @@ static uint64_t deadline_after_close_ms(const struct vxc_lease *lease, uint32_t 
 
 /* The earliest expiry of an earlier primary's session, whose client may be queued for a handshake
  * while others resume. Each valid resume postpones it once. */
-static uint64_t postponed_until_ms(const struct vxc_gateway *g, const struct vxc_lease *lease)
+static uint64_t inherited_lease_expiry_min_ms(const struct vxc_gateway *g,
+                                              const struct vxc_lease *lease)
 {
     if (!lease->is_inherited || VXC_PLANTED(lease_expiry_not_postponed)) {
         return 0;
@@ -301,7 +303,7 @@ static uint64_t postponed_until_ms(const struct vxc_gateway *g, const struct vxc
 
 /* An expiring session's connection is not read, because a response would renew the client's
  * lease. */
-static void set_expiring(struct vxc_lease *lease, bool expiring)
+static void set_lease_command_in_flight(struct vxc_lease *lease, bool expiring)
 {
     lease->expiring = expiring;
     for (struct vxc_caller *c = lease->callers; c != NULL; c = c->next_in_lease) {
@@ -311,10 +313,10 @@ static void set_expiring(struct vxc_lease *lease, bool expiring)
 }
 
 /* After a failure, the next lease check retries. */
-static bool propose_for_lease(struct vxc_gateway *g, struct vxc_lease *lease,
-                              const struct vxc_command *command, char mark)
+static bool propose_lease_command(struct vxc_gateway *g, struct vxc_lease *lease,
+                                  const struct vxc_command *command, char mark)
 {
-    struct vxc_pending *r = vxc_calloc(1, sizeof *r);
+    struct vxc_pending_request *r = vxc_calloc(1, sizeof *r);
 
     if (r == NULL || vxc_replica_propose(g->options.replica, command, &r->proposal) != 0) {
         vxc_free(r);
@@ -323,7 +325,7 @@ static bool propose_for_lease(struct vxc_gateway *g, struct vxc_lease *lease,
     r->session = lease->session;
     r->flags = (uint8_t)command->flags;
     r->grace.mark = mark;
-    set_expiring(lease, true);
+    set_lease_command_in_flight(lease, true);
     return true;
 }
 
@@ -332,7 +334,7 @@ static void propose_expiry(struct vxc_gateway *g, struct vxc_lease *lease, uint8
     const struct vxc_command expire = {
         .op = VXC_OP_SESSION_EXPIRE, .flags = flags, .a = (int64_t)lease->session};
 
-    if (propose_for_lease(g, lease, &expire, 0) && flags == 0) {
+    if (propose_lease_command(g, lease, &expire, 0) && flags == 0) {
         g->stats.sessions_silent_total++;
     }
 }
@@ -340,7 +342,7 @@ static void propose_expiry(struct vxc_gateway *g, struct vxc_lease *lease, uint8
 /* Appends a close marker to the info of the session's application node. That is an ordinary write,
  * so members and clients of every release can apply it. It waits for the session's own writes,
  * which may set the info. */
-static void propose_mark(struct vxc_gateway *g, struct vxc_lease *lease, char mark)
+static void propose_close_marker(struct vxc_gateway *g, struct vxc_lease *lease, char mark)
 {
     struct vxc_command command = {.op = VXC_OP_NODE_GET};
     struct vxc_session_view view;
@@ -363,7 +365,7 @@ static void propose_mark(struct vxc_gateway *g, struct vxc_lease *lease, char ma
                                        .namespace_id = view.node_namespace,
                                        .session = lease->session,
                                        .value = vxc_buffer_slice(&info)};
-        (void)propose_for_lease(g, lease, &command, mark);
+        (void)propose_lease_command(g, lease, &command, mark);
     }
     vxc_buffer_free(&info);
 }
@@ -371,7 +373,7 @@ static void propose_mark(struct vxc_gateway *g, struct vxc_lease *lease, char ma
 /* Handles a lease command that left the session alive: it added a close marker, removed
  * registrations, spared a lock holder, or failed. */
 static void on_session_survived(struct vxc_gateway *g, struct vxc_lease *lease,
-                                const struct vxc_pending *r, int code)
+                                const struct vxc_pending_request *r, int code)
 {
     if (code == 0) {
         if (r->grace.mark != 0) {
@@ -385,10 +387,10 @@ static void on_session_survived(struct vxc_gateway *g, struct vxc_lease *lease,
         }
         g->leases_due_ms = 0;
     }
-    set_expiring(lease, false);
+    set_lease_command_in_flight(lease, false);
 }
 
-void vxc_lease_on_result(struct vxc_gateway *g, struct vxc_pending *r,
+void vxc_lease_on_result(struct vxc_gateway *g, struct vxc_pending_request *r,
                          const struct vxc_result *result)
 {
     struct vxc_lease *lease = vxc_lease_find(g, r->session);
@@ -411,17 +413,18 @@ void vxc_lease_on_result(struct vxc_gateway *g, struct vxc_pending *r,
  * deadline. */
 static uint64_t check_lease(struct vxc_gateway *g, struct vxc_lease *lease, uint64_t now_ms)
 {
-    const struct vxc_grace grace = (vxc_gateway_features(g) & VXC_FEATURE_SHARED_LOCKS) != 0
-                                       ? lease->grace
-                                       : (struct vxc_grace){.expire_ms = lease->grace.expire_ms};
-    const uint64_t silent_ms =
-        vxc_max_u64(vxc_lease_contact_ms(lease) + lease->timeout_ms, postponed_until_ms(g, lease));
+    const struct vxc_session_close_policy grace =
+        (vxc_gateway_features(g) & VXC_FEATURE_SHARED_LOCKS) != 0
+            ? lease->grace
+            : (struct vxc_session_close_policy){.expire_ms = lease->grace.expire_ms};
+    const uint64_t silent_ms = vxc_max_u64(vxc_lease_contact_ms(lease) + lease->timeout_ms,
+                                           inherited_lease_expiry_min_ms(g, lease));
     const uint64_t grace_ms = deadline_after_close_ms(lease, grace.expire_ms);
     const uint64_t withdraw_ms = deadline_after_close_ms(lease, grace.withdraw_ms);
-    const char mark = grace.is_outlasted ? MARK_OUTLASTED : MARK_CLOSED;
+    const char mark = grace.is_outlasted ? MARKER_OUTLASTED : MARKER_CLOSED;
     const uint64_t mark_ms = deadline_after_close_ms(lease, grace.mark == mark ? 0 : grace.mark_ms);
 
-    record_stall(lease, now_ms);
+    note_if_client_may_reconnect(lease, now_ms);
     if (now_ms > silent_ms) {
         propose_expiry(g, lease, 0);
     } else if (now_ms > grace_ms) {
@@ -434,7 +437,7 @@ static uint64_t check_lease(struct vxc_gateway *g, struct vxc_lease *lease, uint
         if (now_ms <= mark_ms) {
             return vxc_min_u64(next_ms, mark_ms) - now_ms;
         }
-        propose_mark(g, lease, mark);
+        propose_close_marker(g, lease, mark);
         return next_ms - now_ms;
     }
     return UINT64_MAX;
@@ -468,7 +471,7 @@ uint64_t vxc_gateway_turn(struct vxc_gateway *g)
 
         HASH_ITER(by_session, g->leases, lease, other)
         {
-            record_stall(lease, now_ms);
+            note_if_client_may_reconnect(lease, now_ms);
             lease->added_ms += gap_ms;
             lease->last_frame_ms += gap_ms; /* no frames could be read during the gap */
             lease->contact_ms += gap_ms;

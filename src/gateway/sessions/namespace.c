@@ -8,7 +8,7 @@
  */
 #include "gateway/internal.h"
 
-int vxc_namespace_admit_removal(const struct vxc_pending *r, struct vxc_slice name,
+int vxc_namespace_admit_removal(const struct vxc_pending_request *r, struct vxc_slice name,
                                 const char **text)
 {
     const struct vxc_gateway *g = r->caller->gateway;
@@ -18,7 +18,8 @@ int vxc_namespace_admit_removal(const struct vxc_pending *r, struct vxc_slice na
 
     vxc_fsm_query(g->options.fsm, &find, &result);
     /* A retry must get its cached result, even if the name has been created again. */
-    if (name.size == 0 || result.code != 0 || !result.found || vxc_lease_may_have_applied(r)) {
+    if (name.size == 0 || result.code != 0 || !result.found ||
+        vxc_lease_write_may_have_applied(r)) {
         return 0;
     }
     LIST_FOREACH(other, &g->callers, gateway_link)

@@ -12,7 +12,7 @@
  */
 #include "gateway/internal.h"
 
-static bool is_alive(void *data, uint64_t session)
+static bool has_responded_since_caller_began(void *data, uint64_t session)
 {
     const struct vxc_caller *starter = data;
     const struct vxc_lease *lease = vxc_lease_find(starter->gateway, session);
@@ -24,12 +24,13 @@ static bool is_alive(void *data, uint64_t session)
 int vxc_node_start_admit(struct vxc_caller *caller, const char **text)
 {
     const struct vxc_gateway *g = caller->gateway;
-    enum vxc_presence presence;
+    enum vxc_node_presence presence;
 
     if (caller->lease == NULL) {
         return 0; /* the state machine rejects a join without a session */
     }
-    presence = vxc_fsm_node_presence(g->options.fsm, caller->namespace_id, is_alive, caller);
+    presence = vxc_fsm_node_presence(g->options.fsm, caller->namespace_id,
+                                     has_responded_since_caller_began, caller);
     if (presence == VXC_PRESENCE_UNRESPONSIVE) {
         *text = "none of the registered application nodes has responded since this session began; "
                 "retry until one does or all have expired (see vxc session list)";

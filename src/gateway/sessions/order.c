@@ -7,17 +7,17 @@
 #include "base/planted.h"
 #include "gateway/internal.h"
 
-bool vxc_order_applies(const struct vxc_caller *caller, uint64_t sequence)
+bool vxc_write_order_is_enforced(const struct vxc_caller *caller, uint64_t sequence)
 {
     return sequence != 0 &&
            (caller->features & ~caller->withheld_features & VXC_FEATURE_ORDER) != 0 &&
            !VXC_PLANTED(order_not_enforced);
 }
 
-void vxc_order_on_refusal(const struct vxc_pending *request, int code)
+void vxc_write_order_on_refusal(const struct vxc_pending_request *request, int code)
 {
     if ((code == VXC_EBUSY || code == VXC_ENOTPRIMARY) &&
-        vxc_order_applies(request->caller, request->sequence) &&
+        vxc_write_order_is_enforced(request->caller, request->sequence) &&
         !VXC_PLANTED(gateway_accepts_after_refusal)) {
         request->caller->awaits_restart = true;
     }
@@ -25,7 +25,7 @@ void vxc_order_on_refusal(const struct vxc_pending *request, int code)
 
 /* Refusals end when the client resends its oldest write, at floor + 1. Lower sequence numbers only
  * repeat queued lock acquires, and always pass. */
-bool vxc_order_admits(struct vxc_caller *caller, const struct vxc_frame *frame)
+bool vxc_write_order_admits(struct vxc_caller *caller, const struct vxc_frame *frame)
 {
     if (!caller->awaits_restart || frame->sequence <= frame->floor) {
         return true;

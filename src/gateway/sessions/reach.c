@@ -17,8 +17,8 @@ enum {
 
 /* ---- evidence ---- */
 
-static void record_evidence(struct vxc_caller *caller, uint64_t unreachable_term,
-                            uint64_t window_ms)
+static void record_reachability(struct vxc_caller *caller, uint64_t unreachable_term,
+                                uint64_t window_ms)
 {
     struct vxc_gateway *g = caller->gateway;
 
@@ -30,10 +30,10 @@ static void record_evidence(struct vxc_caller *caller, uint64_t unreachable_term
         g->reach.count++;
     }
     caller->reach.unreachable_term = unreachable_term;
-    caller->reach.until_ms = vxc_gateway_turn_us(g) / 1000 + window_ms;
+    caller->reach.until_ms = vxc_gateway_cached_now_us(g) / 1000 + window_ms;
 }
 
-void vxc_reach_forget(struct vxc_caller *caller)
+void vxc_reachability_forget_caller(struct vxc_caller *caller)
 {
     if (caller->reach.until_ms != 0) {
         LIST_REMOVE(caller, reach.link);
@@ -42,20 +42,20 @@ void vxc_reach_forget(struct vxc_caller *caller)
     }
 }
 
-void vxc_reach_on_hello(struct vxc_caller *caller, const struct vxc_msg_hello *hello)
+void vxc_reachability_on_hello(struct vxc_caller *caller, const struct vxc_msg_hello *hello)
 {
     if ((hello->features & VXC_FEATURE_PROBE) != 0 || caller->conn == NULL) {
         return;
     }
     caller->reach.process_id = hello->process_id;
     if (hello->unreachable_term != 0 && hello->process_id != 0) {
-        record_evidence(caller, hello->unreachable_term, VXC_REACH_WINDOW_MS);
+        record_reachability(caller, hello->unreachable_term, VXC_REACH_WINDOW_MS);
     } else {
-        vxc_reach_forget(caller);
+        vxc_reachability_forget_caller(caller);
     }
 }
 
-void vxc_reach_on_request(struct vxc_caller *caller, uint16_t kind)
+void vxc_reachability_on_request(struct vxc_caller *caller, uint16_t kind)
 {
     if (!caller->gateway->leading) {
         return;
@@ -63,11 +63,11 @@ void vxc_reach_on_request(struct vxc_caller *caller, uint16_t kind)
     if (kind == VXC_KIND_PING && caller->lease != NULL) {
         const uint64_t interval_ms = caller->lease->timeout_ms / VXC_CLIENT_PINGS_PER_LEASE;
 
-        record_evidence(caller, 0,
-                        vxc_min_u64(interval_ms, PING_INTERVAL_MS_MAX) + VXC_CLIENT_PATH_CHECK_MS);
+        record_reachability(
+            caller, 0, vxc_min_u64(interval_ms, PING_INTERVAL_MS_MAX) + VXC_CLIENT_PATH_CHECK_MS);
     } else if (!vxc_message_has_trait(kind,
                                       VXC_TRAIT_GUEST)) { /* monitoring requests do not count */
-        record_evidence(caller, 0, VXC_REACH_WINDOW_MS);
+        record_reachability(caller, 0, VXC_REACH_WINDOW_MS);
     }
 }
 
@@ -100,7 +100,7 @@ static bool insert_if_new(struct process_set *set, uint64_t id)
 
 /* A client that reached the primary keeps counting as such while this node has paused its
  * connection. */
-static bool has_expired(const struct vxc_caller *caller, uint64_t now_ms)
+static bool is_evidence_expired(const struct vxc_caller *caller, uint64_t now_ms)
 {
     return now_ms >= caller->reach.until_ms &&
            (caller->reach.unreachable_term != 0 || vxc_conn_is_reading(caller->conn) ||
@@ -109,8 +109,8 @@ static bool has_expired(const struct vxc_caller *caller, uint64_t now_ms)
 
 /* Counts the processes that report `term` as unreachable or, if `term` is 0, those that are
  * served. */
-static uint32_t count_processes(struct vxc_gateway *g, struct process_set *set, uint64_t term,
-                                uint64_t now_ms)
+static uint32_t count_client_processes(struct vxc_gateway *g, struct process_set *set,
+                                       uint64_t term, uint64_t now_ms)
 {
     unsigned checks = term == 0 ? TCP_CHECKS_MAX : 0;
     struct vxc_caller *next;
@@ -120,8 +120,8 @@ static uint32_t count_processes(struct vxc_gateway *g, struct process_set *set, 
         const bool is_denied = c->refusal != NULL || c->close_due_ms != 0;
 
         next = LIST_NEXT(c, reach.link);
-        if (is_denied || c->reach.unreachable_term != term || has_expired(c, now_ms)) {
-            vxc_reach_forget(c);
+        if (is_denied || c->reach.unreachable_term != term || is_evidence_expired(c, now_ms)) {
+            vxc_reachability_forget_caller(c);
         } else if (checks == 0 || !vxc_conn_is_stalled(c->conn)) {
             checks -= checks > 0;
             count += insert_if_new(set, c->reach.process_id);
@@ -130,7 +130,7 @@ static uint32_t count_processes(struct vxc_gateway *g, struct process_set *set, 
     return count;
 }
 
-static void report_counts(struct vxc_gateway *g, uint64_t now_ms)
+static void report_client_count_to_replica(struct vxc_gateway *g, uint64_t now_ms)
 {
     struct process_set set = {.capacity = 2 * (size_t)g->reach.count + 1};
     const bool is_primary = vxc_replica_is_primary(g->options.replica);
@@ -144,13 +144,14 @@ static void report_counts(struct vxc_gateway *g, uint64_t now_ms)
     if (!is_primary) {
         vxc_replica_status(g->options.replica, &status);
     }
-    count = count_processes(g, &set, status.term, now_ms);
+    count = count_client_processes(g, &set, status.term, now_ms);
     vxc_free(set.ids);
-    vxc_replica_note_clients(g->options.replica, is_primary ? count : 0, is_primary ? 0 : count);
+    vxc_replica_set_client_counts(g->options.replica, is_primary ? count : 0,
+                                  is_primary ? 0 : count);
     g->reach.has_reported = count > 0;
 }
 
-uint64_t vxc_reach_turn(struct vxc_gateway *g)
+uint64_t vxc_reachability_turn(struct vxc_gateway *g)
 {
     if ((g->reach.count == 0 && !g->reach.has_reported) || !vxc_gateway_has_replica(g)) {
         return UINT64_MAX;
@@ -159,7 +160,7 @@ uint64_t vxc_reach_turn(struct vxc_gateway *g)
 
     if (now_ms >= g->reach.due_ms) {
         g->reach.due_ms = now_ms + REPORT_MS;
-        report_counts(g, now_ms);
+        report_client_count_to_replica(g, now_ms);
     }
     return g->reach.due_ms - now_ms;
 }

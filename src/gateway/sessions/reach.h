@@ -21,7 +21,7 @@ struct vxc_gateway;
 struct vxc_msg_hello;
 
 /* Whether one connection's client reaches the primary. */
-struct vxc_reach_evidence {
+struct vxc_reachability_evidence {
     uint64_t process_id; /* 0 = unknown */
     /* term whose primary the client reports as unreachable; 0 = the client reaches this primary */
     uint64_t unreachable_term;
@@ -29,7 +29,7 @@ struct vxc_reach_evidence {
     LIST_ENTRY(vxc_caller) link;
 };
 
-struct vxc_reach {
+struct vxc_reachability {
     LIST_HEAD(, vxc_caller) callers;
     uint32_t count;
     uint64_t due_ms;   /* time of the next report */
@@ -37,10 +37,10 @@ struct vxc_reach {
 };
 
 /* Call it after the hello has been authenticated. */
-void vxc_reach_on_hello(struct vxc_caller *caller, const struct vxc_msg_hello *hello);
-void vxc_reach_on_request(struct vxc_caller *caller, uint16_t kind);
-void vxc_reach_forget(struct vxc_caller *caller);
+void vxc_reachability_on_hello(struct vxc_caller *caller, const struct vxc_msg_hello *hello);
+void vxc_reachability_on_request(struct vxc_caller *caller, uint16_t kind);
+void vxc_reachability_forget_caller(struct vxc_caller *caller);
 /* Reports to the replica if that is due. Returns the ms until the next report, or UINT64_MAX. */
-uint64_t vxc_reach_turn(struct vxc_gateway *gateway);
+uint64_t vxc_reachability_turn(struct vxc_gateway *gateway);
 
 #endif

@@ -15,7 +15,7 @@ static bool accepts_renewals(const struct vxc_caller *c)
     return (c->features & VXC_FEATURE_RENEWALS) != 0;
 }
 
-static uint64_t interval_ms(const struct vxc_caller *c)
+static uint64_t renewal_interval_ms(const struct vxc_caller *c)
 {
     const uint64_t ms =
         c->lease != NULL ? c->lease->timeout_ms / VXC_RENEWALS_PER_LEASE : UINT64_MAX;
@@ -39,7 +39,7 @@ void vxc_renewal_track(struct vxc_caller *c)
         c->contact.is_tracked = true;
         c->contact.sampled_ms = now_ms;
     }
-    g->renewals.due_ms = vxc_min_u64(g->renewals.due_ms, now_ms + interval_ms(c));
+    g->renewals.due_ms = vxc_min_u64(g->renewals.due_ms, now_ms + renewal_interval_ms(c));
 }
 
 void vxc_renewal_untrack(struct vxc_caller *c)
@@ -76,7 +76,7 @@ static bool sample_input(struct vxc_caller *c, uint64_t now_ms)
 }
 
 /* True if the client's silence is explained by this node's output or pause. */
-static bool is_silence_excused(struct vxc_caller *c, uint64_t now_ms)
+static bool is_silence_caused_by_server(struct vxc_caller *c, uint64_t now_ms)
 {
     const uint64_t before = c->contact.acknowledged_bytes;
 
@@ -102,12 +102,13 @@ static bool is_silence_excused(struct vxc_caller *c, uint64_t now_ms)
 /* Updates the last contact. Returns true if the client's pong may be delayed. */
 static bool sample_contact(struct vxc_caller *c, uint64_t now_ms)
 {
-    const struct vxc_contact before = c->contact;
+    const struct vxc_contact_sample before = c->contact;
     const bool is_uploading = sample_input(c, now_ms);
 
     c->contact.sampled_ms = now_ms;
     if (c->lease != NULL && !c->lease->expiring &&
-        (is_silence_excused(c, now_ms) || is_uploading) && !VXC_PLANTED(contact_needs_a_frame)) {
+        (is_silence_caused_by_server(c, now_ms) || is_uploading) &&
+        !VXC_PLANTED(contact_needs_a_frame)) {
         c->lease->contact_ms = now_ms;
     }
     return is_uploading || !vxc_conn_is_reading(c->conn) || output_is_full(c) ||
@@ -119,7 +120,7 @@ static bool sample_contact(struct vxc_caller *c, uint64_t now_ms)
 /* ---- announced closes ---- */
 
 /* Without memory for this event, the client merely assumes that a grace period starts. */
-static void put_closing(struct vxc_buffer *out)
+static void append_closing_event(struct vxc_buffer *out)
 {
     const struct vxc_message m = vxc_message_of(VXC_KIND_EVENT_CLOSING);
 
@@ -136,11 +137,11 @@ void vxc_caller_announce_close(struct vxc_caller *c)
         (c->features & VXC_FEATURE_CLOSING) == 0) {
         return;
     }
-    struct vxc_buffer *out = vxc_conn_urgent_out(c->conn);
+    struct vxc_buffer *out = vxc_conn_urgent_frame_buffer(c->conn);
 
     if (out != NULL && !VXC_PLANTED(close_not_announced)) {
         c->waives_grace = true;
-        put_closing(out);
+        append_closing_event(out);
         vxc_conn_mark_dirty(c->conn);
     }
 }
@@ -191,11 +192,11 @@ static void prepare_renewal(struct vxc_caller *c, uint64_t now_ms)
 static void send_renewal(struct vxc_caller *c)
 {
     struct vxc_message m = vxc_message_of(VXC_KIND_EVENT_RENEWAL);
-    struct vxc_buffer *out = vxc_conn_urgent_out(c->conn);
+    struct vxc_buffer *out = vxc_conn_urgent_frame_buffer(c->conn);
 
     m.event_renewal = c->contact.renewal;
     if (out != NULL && c->waives_grace) {
-        put_closing(out); /* the renewal may have replaced a queued event_closing */
+        append_closing_event(out); /* the renewal may have replaced a queued event_closing */
     }
     if (VXC_PLANTED(renewal_waits_for_events)) {
         vxc_reply_message(c, 0, VXC_FRAME_EVENT, &m);
@@ -204,7 +205,7 @@ static void send_renewal(struct vxc_caller *c)
     }
 }
 
-static void finish_round(struct vxc_gateway *g, bool is_confirmed)
+static void send_or_drop_prepared_renewals(struct vxc_gateway *g, bool is_confirmed)
 {
     g->renewals.round = 0;
     for (struct vxc_caller *c = LIST_FIRST(&g->renewals.callers); c != NULL;
@@ -217,7 +218,7 @@ static void finish_round(struct vxc_gateway *g, bool is_confirmed)
     }
 }
 
-void vxc_renewals_on_round(struct vxc_gateway *g)
+void vxc_renewals_send_if_confirmed(struct vxc_gateway *g)
 {
     const uint64_t round = g->renewals.round;
 
@@ -225,12 +226,12 @@ void vxc_renewals_on_round(struct vxc_gateway *g)
         return;
     }
     const uint64_t withheld =
-        vxc_gateway_has_replica(g) ? vxc_replica_withheld_round(g->options.replica) : 0;
+        vxc_gateway_has_replica(g) ? vxc_replica_read_round_awaiting_expiry(g->options.replica) : 0;
 
     if (round <= g->rounds.confirmed || (withheld != 0 && round <= g->rounds.base + withheld)) {
-        finish_round(g, true);
+        send_or_drop_prepared_renewals(g, true);
     } else if (round <= g->rounds.refused) {
-        finish_round(g, false);
+        send_or_drop_prepared_renewals(g, false);
     }
 }
 
@@ -244,10 +245,10 @@ uint64_t vxc_renewals_turn(struct vxc_gateway *g, uint64_t now_ms)
     }
     for (struct vxc_caller *c = LIST_FIRST(&g->renewals.callers); c != NULL;
          c = LIST_NEXT(c, renewals_link)) {
-        wait_ms = vxc_min_u64(wait_ms, interval_ms(c));
+        wait_ms = vxc_min_u64(wait_ms, renewal_interval_ms(c));
         /* This loop runs at the shortest interval of all connections. Sampling after half of each
          * one's own interval avoids being late. */
-        if (now_ms - c->contact.sampled_ms < interval_ms(c) / 2) {
+        if (now_ms - c->contact.sampled_ms < renewal_interval_ms(c) / 2) {
             continue;
         }
         if (sample_contact(c, now_ms) && g->renewals.round == 0 && may_renew(c)) {
@@ -255,15 +256,15 @@ uint64_t vxc_renewals_turn(struct vxc_gateway *g, uint64_t now_ms)
             needs_round = true;
         }
         if (accepts_renewals(c)) {
-            vxc_backlog_check_calls(c, now_ms);
+            vxc_backlog_close_if_replies_starve(c, now_ms);
         }
     }
     g->renewals.due_ms = now_ms + wait_ms;
     if (needs_round) {
-        const int rv = vxc_rounds_request(g, 0, &g->renewals.round);
+        const int rv = vxc_read_round_request(g, 0, &g->renewals.round);
 
         if (rv != 0 || g->renewals.round == 0 || VXC_PLANTED(renewal_without_quorum)) {
-            finish_round(g, rv == 0);
+            send_or_drop_prepared_renewals(g, rv == 0);
         }
     }
     return wait_ms;

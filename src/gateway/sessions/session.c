@@ -35,7 +35,7 @@ uint64_t vxc_gateway_features(const struct vxc_gateway *g)
 /* A resume on an older connection is refused (docs/reference/leases.md). Age counts from the first
  * hello answered as the primary: a client resumes only after that reply, so it had not abandoned
  * the connection yet. A later hello may have been delayed together with the resume. */
-static void finalize_serial(struct vxc_caller *caller)
+static void assign_final_connection_serial(struct vxc_caller *caller)
 {
     if ((!caller->is_serial_final || VXC_PLANTED(lease_dated_by_any_hello)) &&
         !VXC_PLANTED(lease_kept_connection_refused)) {
@@ -80,7 +80,7 @@ static void answer_hello(struct vxc_caller *caller, uint32_t request_id, uint8_t
     m.hello_reply.site = vxc_slice_of_string(vxc_site_of(g, g->options.node_id));
     m.hello_reply.term = status.term;
     if (m.hello_reply.primary) {
-        finalize_serial(caller);
+        assign_final_connection_serial(caller);
     }
     caller->lacks_cluster_id =
         !vxc_gateway_has_cluster_id(g) && (caller->features & VXC_FEATURE_CLUSTER_ID) != 0;
@@ -96,7 +96,7 @@ static void answer_hello(struct vxc_caller *caller, uint32_t request_id, uint8_t
     }
 }
 
-void vxc_session_repeat_hello(struct vxc_caller *caller)
+void vxc_session_resend_hello_reply(struct vxc_caller *caller)
 {
     const struct vxc_gateway *g = caller->gateway;
 
@@ -107,13 +107,14 @@ void vxc_session_repeat_hello(struct vxc_caller *caller)
     }
 }
 
-static void answer_namespace(struct vxc_caller *caller, const struct vxc_pending *r, uint64_t index)
+static void answer_hello_or_use_namespace(struct vxc_caller *caller,
+                                          const struct vxc_pending_request *r, uint64_t index)
 {
     if (r->kind == VXC_KIND_HELLO) {
         answer_hello(caller, r->request_id, 0);
     } else {
         struct vxc_message m = vxc_message_of(VXC_KIND_DONE_REPLY);
-        m.done_reply.index = vxc_caller_cap_index(caller, index);
+        m.done_reply.index = vxc_caller_cap_reply_index(caller, index);
         vxc_reply_message(caller, r->request_id, 0, &m);
     }
 }
@@ -166,24 +167,24 @@ static bool is_admin_port(const struct vxc_caller *caller)
 /* Selects the namespace for hello or use_namespace, creating it first if necessary. An existing one
  * needs no log entry, because its removal closes the connection (namespace.c). A follower answers
  * hello too, so that the client can find the primary or send stale reads. */
-static void select_namespace(struct vxc_pending *r, struct vxc_slice name)
+static void select_namespace(struct vxc_pending_request *r, struct vxc_slice name)
 {
     struct vxc_caller *caller = r->caller;
     struct vxc_gateway *g = caller->gateway;
     struct vxc_command ensure = {.op = VXC_OP_NAMESPACE_ENSURE, .name = name};
-    const struct vxc_levels levels = vxc_levels_by_name(caller, name);
+    const struct vxc_permission_levels levels = vxc_permissions_by_namespace_name(caller, name);
     const bool is_hello = r->kind == VXC_KIND_HELLO;
     bool found;
     int rv = 0;
 
-    if (!is_hello && !vxc_levels_may_read(levels)) {
+    if (!is_hello && !vxc_permissions_include_read(levels)) {
         vxc_pending_refuse(r, VXC_EDENIED, "the user has no permission in this namespace");
         return;
     }
     /* A namespace without permission appears not to exist. */
-    found = vxc_levels_may_read(levels) && vxc_session_find_namespace(caller, name);
-    if (!found && vxc_levels_may_write(levels) && vxc_gateway_check_primary(g) == 0 &&
-        !vxc_user_change_blocks(caller, NULL) && !is_admin_port(caller)) {
+    found = vxc_permissions_include_read(levels) && vxc_session_find_namespace(caller, name);
+    if (!found && vxc_permissions_include_write(levels) && vxc_gateway_check_primary(g) == 0 &&
+        !vxc_user_change_blocks_caller(caller, NULL) && !is_admin_port(caller)) {
         vxc_pending_propose(r, &ensure);
         return;
     }
@@ -200,11 +201,11 @@ static void select_namespace(struct vxc_pending *r, struct vxc_slice name)
     } else {
         caller->levels = levels;
         r->state = VXC_PENDING_ANSWERED;
-        answer_namespace(caller, r, vxc_gateway_applied_index(g));
+        answer_hello_or_use_namespace(caller, r, vxc_gateway_applied_index(g));
     }
 }
 
-static void open_session(struct vxc_pending *r, const struct vxc_msg_session_open *open)
+static void open_session(struct vxc_pending_request *r, const struct vxc_msg_session_open *open)
 {
     struct vxc_gateway *g = r->caller->gateway;
     uint8_t secret[SECRET_SIZE] = {0};
@@ -221,10 +222,10 @@ static void open_session(struct vxc_pending *r, const struct vxc_msg_session_ope
         command.key = vxc_connection_stats_process(&r->caller->stats);
     }
     g->options.clock->random(g->options.clock->data, secret, sizeof secret);
-    r->grace = (struct vxc_grace){.expire_ms = open->close_grace_ms,
-                                  .withdraw_ms = open->withdraw_ms,
-                                  .spares_holder = open->locks_outlast_grace,
-                                  .mark_ms = open->mark_ms};
+    r->grace = (struct vxc_session_close_policy){.expire_ms = open->close_grace_ms,
+                                                 .withdraw_ms = open->withdraw_ms,
+                                                 .spares_holder = open->locks_outlast_grace,
+                                                 .mark_ms = open->mark_ms};
     vxc_pending_propose(r, &command);
 }
 
@@ -238,8 +239,8 @@ void vxc_session_on_opened(struct vxc_gateway *g, uint64_t session)
     }
 }
 
-static void answer_session(struct vxc_caller *caller, uint32_t request_id,
-                           const struct vxc_session_view *view, bool resumed, bool resync)
+static void send_session_reply(struct vxc_caller *caller, uint32_t request_id,
+                               const struct vxc_session_view *view, bool resumed, bool resync)
 {
     struct vxc_message m = vxc_message_of(VXC_KIND_SESSION_REPLY);
 
@@ -250,7 +251,7 @@ static void answer_session(struct vxc_caller *caller, uint32_t request_id,
     m.session_reply.resumed = resumed;
     m.session_reply.resync = resync;
     m.session_reply.withdrawn_index = view->withdrawn_index;
-    vxc_session_repeat_hello(caller);
+    vxc_session_resend_hello_reply(caller);
     vxc_reply_message(caller, request_id, 0, &m);
 }
 
@@ -273,7 +274,7 @@ static void disconnect_other_callers(struct vxc_lease *lease, const struct vxc_c
 /* A session's missed events and cached replies belong to the user who opened it. Another user with
  * its secret may continue the session, but may never have had permission for that history. Sessions
  * opened before state format 3 have no owner. */
-static bool may_see_history(const struct vxc_caller *caller, uint64_t session)
+static bool may_see_past_events_and_replies(const struct vxc_caller *caller, uint64_t session)
 {
     struct vxc_session_view view;
 
@@ -289,16 +290,16 @@ static void take_over_session(struct vxc_lease *lease, struct vxc_caller *caller
     const struct vxc_gateway *g = caller->gateway;
 
     if (caller->lease != lease) {
-        caller->withheld_index =
-            may_see_history(caller, lease->session) || VXC_PLANTED(access_history_after_takeover)
-                ? 0
-                : vxc_max_u64(vxc_gateway_applied_index(g), g->result_index);
+        caller->withheld_index = may_see_past_events_and_replies(caller, lease->session) ||
+                                         VXC_PLANTED(access_history_after_takeover)
+                                     ? 0
+                                     : vxc_max_u64(vxc_gateway_applied_index(g), g->result_index);
     }
     disconnect_other_callers(lease, caller);
     vxc_lease_attach(lease, caller);
     caller->last_session = lease->session;
     caller->namespace_id = lease->namespace_id;
-    caller->levels = vxc_levels_by_id(caller, lease->namespace_id);
+    caller->levels = vxc_permissions_by_namespace_id(caller, lease->namespace_id);
 }
 
 bool vxc_session_has_secret(const struct vxc_session_view *view, struct vxc_slice secret)
@@ -307,18 +308,18 @@ bool vxc_session_has_secret(const struct vxc_session_view *view, struct vxc_slic
            CRYPTO_memcmp(view->secret.data, secret.data, SECRET_SIZE) == 0;
 }
 
-static struct vxc_grace grace_of(const struct vxc_msg_session_resume *resume)
+static struct vxc_session_close_policy close_policy_of(const struct vxc_msg_session_resume *resume)
 {
-    return (struct vxc_grace){.expire_ms = resume->close_grace_ms,
-                              .withdraw_ms = resume->withdraw_ms,
-                              .spares_holder = resume->locks_outlast_grace,
-                              .mark_ms = resume->mark_ms};
+    return (struct vxc_session_close_policy){.expire_ms = resume->close_grace_ms,
+                                             .withdraw_ms = resume->withdraw_ms,
+                                             .spares_holder = resume->locks_outlast_grace,
+                                             .mark_ms = resume->mark_ms};
 }
 
 /* Counts a valid resume as contact. Returns true if the resume is valid and no expiry is in
  * flight. */
-static bool renew_for_resume(const struct vxc_caller *caller,
-                             const struct vxc_msg_session_resume *resume)
+static bool renew_lease_if_resume_is_valid(const struct vxc_caller *caller,
+                                           const struct vxc_msg_session_resume *resume)
 {
     struct vxc_gateway *g = caller->gateway;
     struct vxc_lease *lease = vxc_lease_find(g, resume->session);
@@ -327,13 +328,13 @@ static bool renew_for_resume(const struct vxc_caller *caller,
     if (lease == NULL || lease->permission_check.forbidden != NULL ||
         vxc_fsm_session(g->options.fsm, resume->session, &view) != 0 ||
         !vxc_session_has_secret(&view, resume->secret) ||
-        !vxc_levels_may_read(vxc_levels_by_id(caller, view.namespace_id))) {
+        !vxc_permissions_include_read(vxc_permissions_by_namespace_id(caller, view.namespace_id))) {
         return false;
     }
-    if (!vxc_lease_supersedes(lease, caller)) {
+    if (!vxc_lease_supersedes_connection(lease, caller)) {
         lease->last_frame_ms = vxc_gateway_now_ms(g);
         lease->closed_ms = 0;
-        lease->grace = grace_of(resume);
+        lease->grace = close_policy_of(resume);
     }
     return !lease->expiring;
 }
@@ -341,14 +342,15 @@ static bool renew_for_resume(const struct vxc_caller *caller,
 /* A resume is normally a linearizable read. If an expiry may be in flight, a no-op is proposed
  * instead, so that the log orders the two. The no-op expires session 0, which is accepted even with
  * a full disk. */
-static void resume_session(struct vxc_pending *r, const struct vxc_msg_session_resume *resume)
+static void resume_session(struct vxc_pending_request *r,
+                           const struct vxc_msg_session_resume *resume)
 {
     struct vxc_command command = {.op = VXC_OP_SESSION_EXPIRE};
-    const bool is_alive = renew_for_resume(r->caller, resume);
+    const bool is_alive = renew_lease_if_resume_is_valid(r->caller, resume);
     uint8_t saved[8 + SECRET_SIZE + 8] = {0};
     int rv;
 
-    r->grace = grace_of(resume);
+    r->grace = close_policy_of(resume);
     if (resume->secret.size == SECRET_SIZE) {
         vxc_store_u64(saved, resume->session);
         memcpy(saved + 8, resume->secret.data, SECRET_SIZE);
@@ -363,13 +365,13 @@ static void resume_session(struct vxc_pending *r, const struct vxc_msg_session_r
         return;
     }
     r->state = VXC_PENDING_BEGUN;
-    rv = vxc_rounds_request(r->caller->gateway, 0, &r->round);
+    rv = vxc_read_round_request(r->caller->gateway, 0, &r->round);
     if (rv != 0) {
         vxc_pending_refuse(r, rv, NULL);
     }
 }
 
-void vxc_session_record_permitted(const struct vxc_caller *caller)
+void vxc_session_save_permitted_events(const struct vxc_caller *caller)
 {
     struct vxc_lease *lease = caller->lease;
 
@@ -382,12 +384,12 @@ void vxc_session_record_permitted(const struct vxc_caller *caller)
 
 /* The user's current permissions do not cover events before its last change. Those are replayed
  * only if the same user's connection had the session, and thus the permission, at that time. */
-static bool may_replay(const struct vxc_caller *caller, const struct vxc_lease *lease,
-                       uint64_t last_index)
+static bool may_replay_missed_events(const struct vxc_caller *caller, const struct vxc_lease *lease,
+                                     uint64_t last_index)
 {
     struct vxc_index_range unknown = {last_index, caller->user_index};
 
-    if (!may_see_history(caller, lease->session)) {
+    if (!may_see_past_events_and_replies(caller, lease->session)) {
         unknown.until = UINT64_MAX;
     } else if (lease->permitted_user != NULL && last_index >= lease->permitted.after &&
                strcmp(lease->permitted_user, vxc_identity_name(caller)) == 0) {
@@ -398,7 +400,7 @@ static bool may_replay(const struct vxc_caller *caller, const struct vxc_lease *
 
 /* Returns a session item that the caller lacks permission for, or NULL. A session gains only what
  * its user may have, so the result is cached until the user changes or another resumes it. */
-static const char *find_forbidden_cached(struct vxc_caller *caller, struct vxc_lease *lease)
+static const char *find_forbidden_item_cached(struct vxc_caller *caller, struct vxc_lease *lease)
 {
     const char *user = vxc_identity_name(caller);
 
@@ -415,26 +417,27 @@ static const char *find_forbidden_cached(struct vxc_caller *caller, struct vxc_l
 
 /* Checks the permissions for a resume, or refuses it and returns false. The session then expires
  * with its lease, not immediately, because the client may still rely on a lock. */
-static bool permit_resume(const struct vxc_pending *r, struct vxc_lease *lease)
+static bool permit_resume(const struct vxc_pending_request *r, struct vxc_lease *lease)
 {
     struct vxc_caller *caller = r->caller;
     const char *what;
     char text[VXC_ERROR_TEXT_MAX];
 
-    if (!vxc_levels_may_read(vxc_levels_by_id(caller, lease->namespace_id))) {
-        vxc_audit_refused(caller, r->kind, lease->session, VXC_EDENIED,
-                          "no permission in the namespace of the session");
+    if (!vxc_permissions_include_read(
+            vxc_permissions_by_namespace_id(caller, lease->namespace_id))) {
+        vxc_audit_resume_or_limit_refusal(caller, r->kind, lease->session, VXC_EDENIED,
+                                          "no permission in the namespace of the session");
         vxc_reply_error(caller, r->kind, r->request_id, VXC_EDENIED,
                         "the user has no permission in the namespace of the session");
         return false;
     }
-    what = find_forbidden_cached(caller, lease);
+    what = find_forbidden_item_cached(caller, lease);
     if (what != NULL) {
         (void)snprintf(text, sizeof text,
                        "the session cannot be resumed: it has %s for which user %s has no "
                        "permission; open a new session",
                        what, vxc_identity_name(caller));
-        vxc_audit_refused(caller, r->kind, lease->session, VXC_ESESSION, text);
+        vxc_audit_resume_or_limit_refusal(caller, r->kind, lease->session, VXC_ESESSION, text);
         vxc_reply_error(caller, r->kind, r->request_id, VXC_ESESSION, text);
     }
     return what == NULL;
@@ -449,7 +452,7 @@ static bool has_other_users_writes(const struct vxc_lease *lease, const struct v
             strcmp(lease->unsettled.user, vxc_identity_name(caller)) != 0);
 }
 
-static void refuse_unknown_session(const struct vxc_pending *r, uint64_t session)
+static void refuse_unknown_session(const struct vxc_pending_request *r, uint64_t session)
 {
     const struct vxc_failover *failover = vxc_fsm_last_failover(r->caller->gateway->options.fsm);
     char text[VXC_ERROR_TEXT_MAX] =
@@ -464,7 +467,7 @@ static void refuse_unknown_session(const struct vxc_pending *r, uint64_t session
     vxc_reply_error(r->caller, r->kind, r->request_id, VXC_ESESSION, text);
 }
 
-void vxc_session_finish_resume(struct vxc_pending *r)
+void vxc_session_finish_resume(struct vxc_pending_request *r)
 {
     struct vxc_caller *caller = r->caller;
     struct vxc_gateway *g = caller->gateway;
@@ -482,15 +485,15 @@ void vxc_session_finish_resume(struct vxc_pending *r)
         return;
     }
     if (!vxc_session_has_secret(&view, vxc_slice(r->payload + 8, SECRET_SIZE))) {
-        vxc_audit_refused(caller, r->kind, session, VXC_ESECRET,
-                          "cannot resume the session: wrong session secret");
+        vxc_audit_resume_or_limit_refusal(caller, r->kind, session, VXC_ESECRET,
+                                          "cannot resume the session: wrong session secret");
         vxc_reply_error(caller, r->kind, r->request_id, VXC_ESECRET, NULL);
         return;
     }
     if (!permit_resume(r, lease)) {
         return;
     }
-    if (lease->expiring || vxc_lease_supersedes(lease, caller)) {
+    if (lease->expiring || vxc_lease_supersedes_connection(lease, caller)) {
         vxc_reply_error(caller, r->kind, r->request_id, VXC_EBUSY,
                         lease->expiring ? "the session is about to expire; retry later"
                                         : "the session may have been resumed on a newer "
@@ -507,8 +510,9 @@ void vxc_session_finish_resume(struct vxc_pending *r)
     resync = caller->lease != lease; /* the connection that has the session has missed nothing */
     take_over_session(lease, caller);
     lease->grace = r->grace;
-    resync = resync && (lease->skips_replay || !may_replay(caller, lease, last_index) ||
-                        vxc_subscriber_replay(caller->outbound.subscriber, last_index) != 0);
+    resync =
+        resync && (lease->skips_replay || !may_replay_missed_events(caller, lease, last_index) ||
+                   vxc_subscriber_replay(caller->outbound.subscriber, last_index) != 0);
     if (resync) {
         lease->skips_replay = false;
         struct vxc_message m = vxc_message_of(VXC_KIND_EVENT_RESYNC);
@@ -517,10 +521,10 @@ void vxc_session_finish_resume(struct vxc_pending *r)
     }
     (void)vxc_fsm_session(g->options.fsm, session,
                           &view); /* cannot fail: nothing was applied since the lookup */
-    answer_session(caller, r->request_id, &view, true, resync);
+    send_session_reply(caller, r->request_id, &view, true, resync);
 }
 
-void vxc_session_begin(struct vxc_pending *r, const struct vxc_message *m)
+void vxc_session_begin(struct vxc_pending_request *r, const struct vxc_message *m)
 {
     int rv = vxc_gateway_check_primary(r->caller->gateway);
 
@@ -539,10 +543,10 @@ void vxc_session_begin(struct vxc_pending *r, const struct vxc_message *m)
         r->caller->max_staleness_ms = (uint32_t)m->hello.max_staleness_ms;
         vxc_identity_on_hello(r->caller, m->hello.token);
         vxc_audit_hello(r->caller, m);
-        vxc_reach_on_hello(r->caller, &m->hello);
+        vxc_reachability_on_hello(r->caller, &m->hello);
         vxc_connection_stats_on_hello(&r->caller->stats, r->caller->conn, &m->hello);
         if ((m->hello.features & VXC_FEATURE_RESUME) != 0) {
-            vxc_leases_on_announcement(r->caller);
+            vxc_leases_on_resume_announced(r->caller);
         }
         select_namespace(r, m->hello.namespace_name);
     } else if (m->kind == VXC_KIND_USE_NAMESPACE) {
@@ -557,7 +561,7 @@ void vxc_session_begin(struct vxc_pending *r, const struct vxc_message *m)
     }
 }
 
-bool vxc_session_on_result(struct vxc_pending *r, const struct vxc_result *result)
+bool vxc_session_on_result(struct vxc_pending_request *r, const struct vxc_result *result)
 {
     struct vxc_caller *caller = r->caller;
     struct vxc_gateway *g = caller->gateway;
@@ -573,7 +577,7 @@ bool vxc_session_on_result(struct vxc_pending *r, const struct vxc_result *resul
         if (vxc_membership_is_change(r->kind)) {
             return vxc_membership_on_result(r, result);
         }
-        if (result->replayed && !may_see_history(caller, caller->last_session)) {
+        if (result->replayed && !may_see_past_events_and_replies(caller, caller->last_session)) {
             vxc_reply_error(
                 caller, r->kind, r->request_id, VXC_EDENIED,
                 "the cached result of this request belongs to the user who opened the session");
@@ -593,7 +597,7 @@ bool vxc_session_on_result(struct vxc_pending *r, const struct vxc_result *resul
         } else {
             take_over_session(lease, caller);
             lease->grace = r->grace;
-            answer_session(caller, r->request_id, &view, false, false);
+            send_session_reply(caller, r->request_id, &view, false, false);
         }
     } else if (r->kind == VXC_KIND_SESSION_RESUME) {
         vxc_session_finish_resume(r);
@@ -601,8 +605,8 @@ bool vxc_session_on_result(struct vxc_pending *r, const struct vxc_result *resul
         caller->namespace_id = (uint64_t)result->number;
         vxc_free(caller->namespace_name);
         caller->namespace_name = NULL;
-        caller->levels = vxc_levels_by_id(caller, caller->namespace_id);
-        answer_namespace(caller, r, result->index);
+        caller->levels = vxc_permissions_by_namespace_id(caller, caller->namespace_id);
+        answer_hello_or_use_namespace(caller, r, result->index);
     }
     return false;
 }

@@ -37,7 +37,7 @@ enum {
 };
 
 struct vxc_backups {
-    struct vxc_backup_link link;
+    struct vxc_backup_node_link link;
     char *path; /* of the backup directory */
     char *data_dir;
     struct vxc_backup_policy policy;
@@ -47,7 +47,7 @@ struct vxc_backups {
     /* Worker thread only: */
     char target[PATH_MAX]; /* `path` with its symbolic links resolved */
     struct vxc_backup_dir directory;
-    struct vxc_backup_view view;
+    struct vxc_backup_local_view view;
     uint64_t retry_at_ms; /* earliest time of the next attempt */
     uint64_t failed_unix_ms;
     uint64_t
@@ -71,12 +71,13 @@ static void on_corrupt_file(void *data, const struct vxc_error *why)
     char text[sizeof why->text + sizeof "why=\"\""];
 
     (void)snprintf(text, sizeof text, "why=\"%s\"", why->text);
-    vxc_backup_link_log(&b->link, VXC_LOGGED_BACKUP_CORRUPT, text);
-    vxc_backup_link_record_corruption(&b->link);
+    vxc_backup_node_link_log(&b->link, VXC_LOGGED_BACKUP_CORRUPT, text);
+    vxc_backup_node_link_record_corruption(&b->link);
 }
 
-static struct vxc_backup_retention retention_of(struct vxc_backups *b, uint64_t index,
-                                                const struct vxc_snapshot_progress *progress)
+static struct vxc_backup_retention
+make_retention_options(struct vxc_backups *b, uint64_t index,
+                       const struct vxc_snapshot_progress *progress)
 {
     const struct vxc_clock *clock = vxc_clock_system();
 
@@ -89,10 +90,11 @@ static struct vxc_backup_retention retention_of(struct vxc_backups *b, uint64_t 
                                          .on_corrupt = on_corrupt_file};
 }
 
-static int prune(struct vxc_backups *b, const char *made, uint64_t index, struct vxc_error *err)
+static int remove_expired_backups(struct vxc_backups *b, const char *made, uint64_t index,
+                                  struct vxc_error *err)
 {
-    const struct vxc_snapshot_progress progress = vxc_backup_report_progress(&b->report);
-    struct vxc_backup_retention retention = retention_of(b, index, &progress);
+    const struct vxc_snapshot_progress progress = vxc_backup_report_progress_callback(&b->report);
+    struct vxc_backup_retention retention = make_retention_options(b, index, &progress);
     int rv;
 
     retention.made = made;
@@ -105,9 +107,9 @@ static int prune(struct vxc_backups *b, const char *made, uint64_t index, struct
 /* True if files were removed. If not, the lack of space remains the error to report. */
 static bool remove_backups_for_space(struct vxc_backups *b, uint64_t bytes)
 {
-    const struct vxc_snapshot_progress progress = vxc_backup_report_progress(&b->report);
+    const struct vxc_snapshot_progress progress = vxc_backup_report_progress_callback(&b->report);
     const struct vxc_backup_retention retention =
-        retention_of(b, b->view.stats.applied_index, &progress);
+        make_retention_options(b, b->view.stats.applied_index, &progress);
     uint64_t removed;
     char text[sizeof "files= needed_bytes=" + 2 * sizeof "18446744073709551615"];
 
@@ -117,7 +119,7 @@ static bool remove_backups_for_space(struct vxc_backups *b, uint64_t bytes)
     if (removed > 0) {
         (void)snprintf(text, sizeof text, "files=%" PRIu64 " needed_bytes=%" PRIu64, removed,
                        bytes);
-        vxc_backup_link_log(&b->link, VXC_LOGGED_BACKUPS_THINNED, text);
+        vxc_backup_node_link_log(&b->link, VXC_LOGGED_BACKUPS_THINNED, text);
     }
     return removed > 0;
 }
@@ -134,7 +136,7 @@ static int reclaim_space(struct vxc_backups *b, uint64_t bytes)
     vxc_backup_report_begin_io(&b->report);
     is_on_data_disk = vxc_backup_dir_shares_file_system(b->directory.path, b->data_dir);
     vxc_backup_report_end_io(&b->report);
-    if (is_on_data_disk && vxc_backup_link_stats(&b->link, &stats, NULL) == 0) {
+    if (is_on_data_disk && vxc_backup_node_link_read_node_stats(&b->link, &stats, NULL) == 0) {
         log_bytes = vxc_min_u64(b->link.reclaimable_log_bytes, bytes);
     }
     log_suffices = log_bytes > 0 && vxc_backup_dir_check_space(b->data_dir, bytes - log_bytes, 0,
@@ -161,7 +163,7 @@ static void measure_capacity(struct vxc_backups *b)
 }
 
 /* The size of the last backup, unless the state has shrunk since. */
-static uint64_t estimate_bytes(const struct vxc_backups *b)
+static uint64_t estimate_backup_bytes(const struct vxc_backups *b)
 {
     return vxc_min_u64(b->needed_bytes != 0 ? b->needed_bytes : b->view.found.bytes,
                        b->view.stats.quota_bytes);
@@ -175,7 +177,7 @@ static int make_backup(struct vxc_backups *b, struct vxc_error *err)
                                  .node_id = b->view.stats.node_id,
                                  .directory = &b->directory,
                                  .is_primary = b->view.rank == 0,
-                                 .needed_bytes = estimate_bytes(b),
+                                 .needed_bytes = estimate_backup_bytes(b),
                                  .report = &b->report};
     char name[VXC_BACKUP_NAME_MAX];
     struct vxc_backup_record made;
@@ -190,14 +192,14 @@ static int make_backup(struct vxc_backups *b, struct vxc_error *err)
         return rv;
     }
     atomic_store(&b->link.space_bytes, 0);
-    vxc_backup_view_record_backup(&b->view, &made);
+    vxc_backup_local_view_record_backup(&b->view, &made);
     vxc_backup_dir_format_name(&b->directory, made.unix_ms, made.index, name);
-    vxc_backup_report_made(&b->report, name, &made, vxc_clock_now_ms() - began_ms);
-    return prune(b, name, made.index, err);
+    vxc_backup_report_completed(&b->report, name, &made, vxc_clock_now_ms() - began_ms);
+    return remove_expired_backups(b, name, made.index, err);
 }
 
 /* A retargeted symbolic link takes effect between backups; a removed one keeps its last target. */
-static void follow_links(struct vxc_backups *b)
+static void resolve_directory_symlinks(struct vxc_backups *b)
 {
     vxc_backup_report_begin_io(&b->report);
     if (vxc_path_resolve_links(b->path, b->target, sizeof b->target)) {
@@ -210,15 +212,16 @@ static int lock_and_make_if_due(struct vxc_backups *b, struct vxc_error *err)
 {
     int rv;
 
-    follow_links(b);
+    resolve_directory_symlinks(b);
     vxc_backup_report_begin_io(&b->report);
     rv = vxc_backup_dir_lock(&b->directory, err);
     vxc_backup_report_end_io(&b->report);
     if (rv != 0) {
         return rv;
     }
-    rv = vxc_backup_view_scan(&b->view, err); /* another member may have just made a backup */
-    if (rv == 0 && vxc_backup_view_wait_ms(&b->view) == 0) {
+    rv = vxc_backup_local_view_scan_directory(&b->view,
+                                              err); /* another member may have just made a backup */
+    if (rv == 0 && vxc_backup_local_view_ms_until_due(&b->view) == 0) {
         rv = make_backup(b, err);
         if (rv == 0) {
             vxc_backup_report_success(&b->report, VXC_BACKUP_FAILURE_MAKING);
@@ -231,7 +234,7 @@ static int lock_and_make_if_due(struct vxc_backups *b, struct vxc_error *err)
 }
 
 /* Contention or a temporarily unavailable node, which does not count as a backup failure. */
-static bool is_transient(int code)
+static bool is_transient_error(int code)
 {
     return code == VXC_ELOCKED || code == VXC_EBUSY || code == VXC_ECLOSED ||
            code == VXC_ENOTPRIMARY || code == VXC_ENOQUORUM;
@@ -249,12 +252,13 @@ static bool is_blocked_too_long(struct vxc_backups *b, int code)
     return now_ms - b->blocked_since_ms >= vxc_max_u64(b->view.every_ms, BLOCKED_MS_MIN);
 }
 
-static void handle_result(struct vxc_backups *b, int rv, enum vxc_backup_failure failure,
-                          const struct vxc_error *err)
+static void report_failure_and_delay_retry(struct vxc_backups *b, int rv,
+                                           enum vxc_backup_failure failure,
+                                           const struct vxc_error *err)
 {
     const struct vxc_clock *clock = vxc_clock_system();
 
-    if (rv != 0 && (!is_transient(rv) || is_blocked_too_long(b, rv)) &&
+    if (rv != 0 && (!is_transient_error(rv) || is_blocked_too_long(b, rv)) &&
         !atomic_load(&b->link.canceled)) {
         b->retry_at_ms =
             vxc_clock_now_ms() + (b->view.every_ms < RETRY_MS ? b->view.every_ms : RETRY_MS);
@@ -266,10 +270,10 @@ static void handle_result(struct vxc_backups *b, int rv, enum vxc_backup_failure
 /* Makes a backup if one is due. Returns the milliseconds until the next check is needed. */
 static uint64_t run_schedule(struct vxc_backups *b)
 {
-    struct vxc_backup_view *view = &b->view;
+    struct vxc_backup_local_view *view = &b->view;
     struct vxc_error err = {0};
     uint64_t now_ms, wait_ms;
-    int rv = vxc_backup_view_refresh(view, &err);
+    int rv = vxc_backup_local_view_refresh(view, &err);
 
     if (rv != 0 || !view->is_ready) {
         return UNREADY_MS;
@@ -280,9 +284,9 @@ static uint64_t run_schedule(struct vxc_backups *b)
     }
     if (view->scanned_ms == 0 ||
         now_ms - view->scanned_ms >= vxc_min_u64(SCAN_MS, view->every_ms)) {
-        follow_links(b);
-        rv = vxc_backup_view_scan(view, &err);
-        handle_result(b, rv, VXC_BACKUP_FAILURE_DIRECTORY, &err);
+        resolve_directory_symlinks(b);
+        rv = vxc_backup_local_view_scan_directory(view, &err);
+        report_failure_and_delay_retry(b, rv, VXC_BACKUP_FAILURE_DIRECTORY, &err);
         if (rv == 0) {
             /* A newer backup by another member shows that the shared directory works again. */
             vxc_backup_report_success(&b->report, view->found.unix_ms > b->failed_unix_ms
@@ -291,10 +295,11 @@ static uint64_t run_schedule(struct vxc_backups *b)
             measure_capacity(b);
         }
     }
-    if (rv == 0 && vxc_backup_view_wait_ms(view) == 0) {
-        handle_result(b, lock_and_make_if_due(b, &err), VXC_BACKUP_FAILURE_MAKING, &err);
+    if (rv == 0 && vxc_backup_local_view_ms_until_due(view) == 0) {
+        report_failure_and_delay_retry(b, lock_and_make_if_due(b, &err), VXC_BACKUP_FAILURE_MAKING,
+                                       &err);
     }
-    wait_ms = vxc_backup_view_wait_ms(view);
+    wait_ms = vxc_backup_local_view_ms_until_due(view);
     if (wait_ms != 0) {
         b->blocked_since_ms = 0;
     }
@@ -306,7 +311,7 @@ static uint64_t run_schedule(struct vxc_backups *b)
 static void free_backups(struct vxc_backups *b)
 {
     vxc_backup_report_free(&b->report);
-    vxc_backup_link_destroy(&b->link);
+    vxc_backup_node_link_destroy(&b->link);
     (void)pthread_cond_destroy(&b->changed); /* no thread waits */
     (void)pthread_mutex_destroy(&b->lock);
     vxc_free(b->path);
@@ -319,7 +324,7 @@ static void run_and_sleep(struct vxc_backups *b)
     uint64_t pause_ms =
         vxc_min_u64(run_schedule(b), vxc_min_u64(b->view.every_ms / 20, POLL_MS_MAX));
 
-    vxc_backup_link_await_change(&b->link, vxc_max_u64(pause_ms, POLL_MS_MIN));
+    vxc_backup_node_link_await_change(&b->link, vxc_max_u64(pause_ms, POLL_MS_MIN));
 }
 
 static void *run_worker(void *data)
@@ -333,7 +338,7 @@ static void *run_worker(void *data)
     vxc_backup_report_begin_io(&b->report);
     (void)vxc_config_check_backup_directory(b->directory.path, b->data_dir, &err);
     vxc_backup_report_end_io(&b->report);
-    follow_links(b);
+    resolve_directory_symlinks(b);
     (void)pthread_mutex_lock(&b->lock);
     b->check_result = err;
     b->has_checked = true;
@@ -371,12 +376,12 @@ static struct vxc_backups *new_backups(struct vxc_node *node)
                                            .keep_min = options->backup_keep_min};
     b->directory =
         (struct vxc_backup_dir){.path = b->path, .history = &b->link.history, .lock_fd = -1};
-    b->view = (struct vxc_backup_view){.link = &b->link,
-                                       .report = &b->report,
-                                       .directory = &b->directory,
-                                       .every_ms = options->backup_every_ms,
-                                       .wait_started_ms = vxc_clock_now_ms()};
-    vxc_backup_link_init(&b->link, node);
+    b->view = (struct vxc_backup_local_view){.link = &b->link,
+                                             .report = &b->report,
+                                             .directory = &b->directory,
+                                             .every_ms = options->backup_every_ms,
+                                             .wait_started_ms = vxc_clock_now_ms()};
+    vxc_backup_node_link_init(&b->link, node);
     vxc_backup_report_init(&b->report, &b->link, b->path, options->backup_every_ms);
     (void)pthread_cond_init(&b->changed, NULL); /* neither can fail on Linux */
     (void)pthread_mutex_init(&b->lock, NULL);
@@ -388,7 +393,7 @@ static struct vxc_backups *new_backups(struct vxc_node *node)
 }
 
 /* Returns the result of the worker's initial directory check, or 0 on a timeout. */
-static int await_first_check(struct vxc_backups *b, struct vxc_error *err)
+static int await_initial_directory_check(struct vxc_backups *b, struct vxc_error *err)
 {
     const uint64_t deadline_ms = vxc_clock_now_ms() + FIRST_CHECK_MS;
     struct vxc_error result;
@@ -422,30 +427,30 @@ int vxc_backups_start(struct vxc_node *node, struct vxc_error *err)
         return vxc_error_set(err, vxc_error_from_errno(rc), "cannot start the backup thread");
     }
     node->backups = b;
-    return await_first_check(b, err);
+    return await_initial_directory_check(b, err);
 }
 
 /* Watching the configuration index also detects a site failover, which ends with a configuration
  * entry. */
-void vxc_backups_turn(struct vxc_backups *b)
+void vxc_backups_on_turn(struct vxc_backups *b)
 {
     struct vxc_replica *replica = b != NULL ? b->link.node->replica : NULL;
 
     if (replica == NULL) {
         return;
     }
-    vxc_replica_set_backup(replica, atomic_load(&b->link.last_index),
-                           atomic_load(&b->link.space_bytes));
+    vxc_replica_set_last_backup(replica, atomic_load(&b->link.last_index),
+                                atomic_load(&b->link.space_bytes));
     if (b->configuration_index != vxc_replica_configuration_index(replica)) {
         b->configuration_index = vxc_replica_configuration_index(replica);
-        vxc_backup_link_signal_change(&b->link);
+        vxc_backup_node_link_signal_change(&b->link);
     }
 }
 
 void vxc_backups_cancel(struct vxc_backups *b)
 {
     if (b != NULL) {
-        vxc_backup_link_cancel(&b->link);
+        vxc_backup_node_link_cancel(&b->link);
     }
 }
 

@@ -32,7 +32,7 @@ struct vxc_backup_status {
 int vxc_backups_start(struct vxc_node *node, struct vxc_error *err);
 /* Called on the loop thread in each turn: reacts to membership changes, and passes the last
  * backup's index to log retention. Accepts NULL. */
-void vxc_backups_turn(struct vxc_backups *backups);
+void vxc_backups_on_turn(struct vxc_backups *backups);
 /* Cancels the backup in progress and all future ones. Does not wait. Accepts NULL. */
 void vxc_backups_cancel(struct vxc_backups *backups);
 /* Call after the node's mailbox is closed. A worker that is blocked in a hung directory is

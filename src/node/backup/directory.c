@@ -97,7 +97,7 @@ bool vxc_backup_dir_parse_name(const struct vxc_backup_dir *directory, const cha
 
 /* ---- listing and checking files ---- */
 
-bool vxc_backup_dir_has(const struct vxc_backup_dir *directory, const char *name)
+bool vxc_backup_dir_has_file(const struct vxc_backup_dir *directory, const char *name)
 {
     char *path = vxc_format("%s/%s", directory->path, name);
     struct stat status;
@@ -167,15 +167,15 @@ int vxc_backup_dir_list(const struct vxc_backup_dir *directory, struct vxc_backu
     return rv;
 }
 
-enum vxc_backup_kind vxc_backup_dir_classify(const struct vxc_backup_dir *directory,
-                                             struct vxc_backup_file *file)
+enum vxc_backup_file_status vxc_backup_dir_classify(const struct vxc_backup_dir *directory,
+                                                    struct vxc_backup_file *file)
 {
     char *path = vxc_format("%s/%s", directory->path, file->name);
     struct vxc_snapshot_metadata *info =
         vxc_malloc(sizeof *info); /* too large for the thread's stack */
     const int rv =
         path == NULL || info == NULL ? VXC_ENOMEM : vxc_snapshot_read_summary(path, info, NULL);
-    enum vxc_backup_kind kind = VXC_BACKUP_FOREIGN;
+    enum vxc_backup_file_status kind = VXC_BACKUP_FOREIGN;
 
     if (rv == 0 && vxc_backup_history_contains(directory->history, info)) {
         kind = info->applied_index == file->index ? VXC_BACKUP_GOOD : VXC_BACKUP_CORRUPT;
@@ -218,8 +218,8 @@ int vxc_backup_dir_remove(const struct vxc_backup_dir *directory,
     return rv;
 }
 
-int vxc_backup_dir_newest(const struct vxc_backup_dir *directory, uint64_t now_ms,
-                          struct vxc_backup_file *newest, struct vxc_error *err)
+int vxc_backup_dir_find_newest(const struct vxc_backup_dir *directory, uint64_t now_ms,
+                               struct vxc_backup_file *newest, struct vxc_error *err)
 {
     struct vxc_backup_list list;
     int rv = vxc_backup_dir_list(directory, &list, err);
@@ -354,7 +354,7 @@ uint64_t vxc_backup_dir_reserve_bytes(const char *data_dir)
 
 uint64_t vxc_backup_dir_capacity(const struct vxc_backup_dir *directory)
 {
-    const struct vxc_capacity disk = vxc_capacity_of(directory->path);
+    const struct vxc_capacity disk = vxc_capacity_of_file_system(directory->path);
     struct vxc_backup_list list;
     const int rv = vxc_backup_dir_list(directory, &list, NULL);
     uint64_t bytes = disk.free;

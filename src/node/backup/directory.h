@@ -40,7 +40,7 @@ struct vxc_backup_list {
     size_t capacity;
 };
 
-enum vxc_backup_kind {
+enum vxc_backup_file_status {
     VXC_BACKUP_GOOD,    /* from this cluster's history, with an intact header and trailer */
     VXC_BACKUP_CORRUPT, /* from this history, but truncated, corrupt or misnamed */
     VXC_BACKUP_FOREIGN, /* from another history, or of unknown origin */
@@ -53,14 +53,14 @@ void vxc_backup_dir_format_name(const struct vxc_backup_dir *directory, uint64_t
                                 uint64_t index, char name[VXC_BACKUP_NAME_MAX]);
 
 /* Whether a directory entry with this name exists. */
-bool vxc_backup_dir_has(const struct vxc_backup_dir *directory, const char *name);
+bool vxc_backup_dir_has_file(const struct vxc_backup_dir *directory, const char *name);
 
 /* The caller frees list->files, even after a failure. */
 int vxc_backup_dir_list(const struct vxc_backup_dir *directory, struct vxc_backup_list *list,
                         struct vxc_error *err);
 /* Reads only the file's header and trailer. Sets file->node_id. */
-enum vxc_backup_kind vxc_backup_dir_classify(const struct vxc_backup_dir *directory,
-                                             struct vxc_backup_file *file);
+enum vxc_backup_file_status vxc_backup_dir_classify(const struct vxc_backup_dir *directory,
+                                                    struct vxc_backup_file *file);
 /* Reads the whole file and checks every checksum. VXC_ECORRUPT and others. */
 int vxc_backup_dir_verify(const struct vxc_backup_dir *directory,
                           const struct vxc_backup_file *file,
@@ -70,8 +70,8 @@ int vxc_backup_dir_remove(const struct vxc_backup_dir *directory,
 
 /* Finds the newest good backup made no later than now_ms; unix_ms is 0 if there is none.
  * VXC_ENOTFOUND, VXC_EINVAL: the path is not a directory; VXC_EREADONLY, VXC_EIO. */
-int vxc_backup_dir_newest(const struct vxc_backup_dir *directory, uint64_t now_ms,
-                          struct vxc_backup_file *newest, struct vxc_error *err);
+int vxc_backup_dir_find_newest(const struct vxc_backup_dir *directory, uint64_t now_ms,
+                               struct vxc_backup_file *newest, struct vxc_error *err);
 
 /* Takes the lock that lets one member of a cluster write at a time, and removes partial files of
  * killed members. VXC_ELOCKED: another member holds it. */

@@ -6,33 +6,33 @@
 
 enum { ORIGIN_SIZE = 16 };
 
-struct gather_context {
+struct member_visit_context {
     struct vxc_backup_history *history;
     int code;
 };
 
-int vxc_backup_history_add(struct vxc_backup_history *history, uint64_t node_id,
-                           uint64_t incarnation)
+int vxc_backup_history_add_member(struct vxc_backup_history *history, uint64_t node_id,
+                                  uint64_t incarnation)
 {
     uint8_t entry[ORIGIN_SIZE];
 
     vxc_store_u64(entry, node_id);
-    vxc_store_u64(entry + 8, vxc_snapshot_origin(incarnation));
+    vxc_store_u64(entry + 8, vxc_snapshot_origin_from_incarnation(incarnation));
     return vxc_buffer_append(&history->origins, entry, sizeof entry);
 }
 
 static void add_member(void *data, const struct vxc_member_view *member)
 {
-    struct gather_context *g = data;
+    struct member_visit_context *g = data;
 
     if (g->code == 0 && member->incarnation != 0) {
-        g->code = vxc_backup_history_add(g->history, member->id, member->incarnation);
+        g->code = vxc_backup_history_add_member(g->history, member->id, member->incarnation);
     }
 }
 
-int vxc_backup_history_gather(struct vxc_backup_history *history, struct vxc_node *node)
+int vxc_backup_history_read_from_node(struct vxc_backup_history *history, struct vxc_node *node)
 {
-    struct gather_context g = {.history = history};
+    struct member_visit_context g = {.history = history};
 
     if (!vxc_node_has_replica(node)) {
         return 0; /* the state is being repaired, and no backup is made meanwhile */
@@ -41,7 +41,8 @@ int vxc_backup_history_gather(struct vxc_backup_history *history, struct vxc_nod
     history->is_restored = vxc_fsm_is_restored(node->fsm);
     vxc_buffer_clear(&history->origins);
     /* A single node has no row in the member table. */
-    g.code = vxc_backup_history_add(history, node->options.node_id, node->identity.incarnation);
+    g.code =
+        vxc_backup_history_add_member(history, node->options.node_id, node->identity.incarnation);
     vxc_fsm_each_member(node->fsm, add_member, &g);
     return g.code;
 }

@@ -12,13 +12,13 @@ enum {
     CHECK_BYTES = 4 * 1024 * 1024, /* bytes between free space checks on the data disk */
 };
 
-struct attempt {
+struct backup_attempt {
     struct vxc_backup_job *job;
     struct vxc_backup_record *made;
     struct vxc_local_client *client;
     bool updates_record;
     uint64_t renewed_ms; /* when the replicated "backup in progress" flag was last renewed */
-    struct vxc_download download;
+    struct vxc_snapshot_download download;
     char *path;
     struct vxc_atomic_file file;
     uint64_t reserve_bytes; /* space that must stay free for the node's data */
@@ -27,13 +27,13 @@ struct attempt {
 };
 
 /* A failure is ignored: at worst, another member makes a redundant backup. */
-static void renew_busy_flag(struct attempt *w)
+static void renew_in_progress_flag(struct backup_attempt *w)
 {
     const uint64_t now_ms = vxc_clock_now_ms();
 
     if (w->updates_record && (w->renewed_ms == 0 || now_ms - w->renewed_ms >= RENEW_MS)) {
         w->renewed_ms = now_ms;
-        (void)vxc_backup_record_set_busy(w->client, true, NULL);
+        (void)vxc_backup_record_set_in_progress(w->client, true, NULL);
     }
 }
 
@@ -43,13 +43,13 @@ static void choose_name(const struct vxc_backup_job *m, struct vxc_backup_record
                         char name[VXC_BACKUP_NAME_MAX])
 {
     vxc_backup_dir_format_name(m->directory, made->unix_ms, made->index, name);
-    while (vxc_backup_dir_has(m->directory, name)) {
+    while (vxc_backup_dir_has_file(m->directory, name)) {
         made->unix_ms += 1000;
         vxc_backup_dir_format_name(m->directory, made->unix_ms, made->index, name);
     }
 }
 
-static int check_space(const struct attempt *w, uint64_t bytes, struct vxc_error *err)
+static int check_space(const struct backup_attempt *w, uint64_t bytes, struct vxc_error *err)
 {
     return vxc_backup_dir_check_space(w->job->directory->path, bytes, w->reserve_bytes, "a backup",
                                       err);
@@ -57,13 +57,13 @@ static int check_space(const struct attempt *w, uint64_t bytes, struct vxc_error
 
 /* ---- the download ---- */
 
-static int on_request(void *data, const struct vxc_request *request, struct vxc_bytes *value,
-                      struct vxc_error *err)
+static int call_node(void *data, const struct vxc_request *request, struct vxc_bytes *value,
+                     struct vxc_error *err)
 {
-    struct attempt *w = data;
+    struct backup_attempt *w = data;
     const struct vxc_reply *reply;
-    const int rv = vxc_local_client_await(w->client, vxc_local_client_request(w->client, request),
-                                          &reply, err);
+    const int rv = vxc_local_client_await(
+        w->client, vxc_local_client_add_stale_ok(w->client, request), &reply, err);
 
     if (rv == 0) {
         *value = reply->value;
@@ -71,7 +71,7 @@ static int on_request(void *data, const struct vxc_request *request, struct vxc_
     return rv;
 }
 
-static int open_file(struct attempt *w, struct vxc_error *err)
+static int open_file(struct backup_attempt *w, struct vxc_error *err)
 {
     char name[VXC_BACKUP_NAME_MAX];
 
@@ -86,7 +86,7 @@ static int open_file(struct attempt *w, struct vxc_error *err)
  * remove. */
 static int on_data(void *data, const void *bytes, size_t size, struct vxc_error *err)
 {
-    struct attempt *w = data;
+    struct backup_attempt *w = data;
     const uint64_t offset = w->download.offset;
     int rv = 0;
 
@@ -111,21 +111,22 @@ static int on_data(void *data, const void *bytes, size_t size, struct vxc_error 
 
 static int on_pause(void *data, unsigned ms, struct vxc_error *err)
 {
-    struct attempt *w = data;
+    struct backup_attempt *w = data;
 
     (void)err; /* no error here: if the node is stopping, the next request fails */
     if (ms != 0) {
-        vxc_backup_link_sleep(w->job->link, ms);
+        vxc_backup_node_link_sleep(w->job->link, ms);
     }
-    renew_busy_flag(w);
+    renew_in_progress_flag(w);
     return 0;
 }
 
 /* ---- publishing ---- */
 
-static int publish(struct attempt *w, struct vxc_error *err)
+static int verify_and_publish_file(struct backup_attempt *w, struct vxc_error *err)
 {
-    const struct vxc_snapshot_progress progress = vxc_backup_report_progress(w->job->report);
+    const struct vxc_snapshot_progress progress =
+        vxc_backup_report_progress_callback(w->job->report);
     int rv;
 
     w->made->bytes = w->job->needed_bytes = w->download.offset;
@@ -134,14 +135,14 @@ static int publish(struct attempt *w, struct vxc_error *err)
         (void)check_space(w, w->made->bytes, err); /* for a message with the sizes */
         return VXC_ENOSPC;
     }
-    rv = vxc_snapshot_publish(&w->file, w->download.sha256, &progress, err);
+    rv = vxc_snapshot_verify_and_publish(&w->file, w->download.sha256, &progress, err);
     if (rv == VXC_ECORRUPT) {
-        vxc_backup_link_record_corruption(w->job->link);
+        vxc_backup_node_link_record_corruption(w->job->link);
     }
     return rv;
 }
 
-static int make_file(struct attempt *w, struct vxc_error *err)
+static int make_file(struct backup_attempt *w, struct vxc_error *err)
 {
     const struct vxc_clock *clock = vxc_clock_system();
     struct vxc_backup_job *m = w->job;
@@ -149,12 +150,12 @@ static int make_file(struct attempt *w, struct vxc_error *err)
 
     w->made->unix_ms = clock->wall_us(clock->data) / 1000;
     w->made->node_id = m->node_id;
-    w->download =
-        (struct vxc_download){.data = w, .call = on_request, .put = on_data, .pause = on_pause};
-    renew_busy_flag(w);
-    rv = vxc_download_run(&w->download, VXC_SNAPSHOT_CODEC_LZ4, err);
+    w->download = (struct vxc_snapshot_download){
+        .data = w, .call = call_node, .put = on_data, .pause = on_pause};
+    renew_in_progress_flag(w);
+    rv = vxc_snapshot_download_run(&w->download, VXC_SNAPSHOT_CODEC_LZ4, err);
     vxc_backup_report_begin_io(m->report);
-    if (rv == 0 && (rv = publish(w, err)) == VXC_ENOSPC) {
+    if (rv == 0 && (rv = verify_and_publish_file(w, err)) == VXC_ENOSPC) {
         m->space_bytes = m->needed_bytes + w->reserve_bytes;
     }
     vxc_atomic_file_close(&w->file);
@@ -166,7 +167,7 @@ static int make_file(struct attempt *w, struct vxc_error *err)
 int vxc_backup_make(struct vxc_backup_job *job, struct vxc_backup_record *made,
                     struct vxc_error *err)
 {
-    struct attempt w = {.job = job, .made = made, .file = {.fd = -1}};
+    struct backup_attempt w = {.job = job, .made = made, .file = {.fd = -1}};
     int rv;
 
     vxc_backup_report_begin_io(job->report);
@@ -189,7 +190,8 @@ int vxc_backup_make(struct vxc_backup_job *job, struct vxc_backup_record *made,
                                            * backup */
                                           NULL);
         }
-        (void)vxc_backup_record_set_busy(w.client, false, NULL); /* on failure, the flag expires */
+        (void)vxc_backup_record_set_in_progress(w.client, false,
+                                                NULL); /* on failure, the flag expires */
     }
     vxc_local_client_close(w.client);
     return rv;

@@ -9,7 +9,7 @@
 #include "node/backup/report.h"
 
 struct vxc_backup_job {
-    struct vxc_backup_link *link;
+    struct vxc_backup_node_link *link;
     const char *data_dir;
     uint64_t node_id;
     struct vxc_backup_dir *directory; /* locked by the caller */

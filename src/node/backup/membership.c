@@ -2,7 +2,8 @@
 
 #include "node/node_internal.h"
 
-void vxc_backup_membership_gather(struct vxc_backup_membership *m, const struct vxc_node *node)
+void vxc_backup_membership_read_from_node(struct vxc_backup_membership *m,
+                                          const struct vxc_node *node)
 {
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
     const struct vxc_failover *failover;

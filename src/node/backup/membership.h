@@ -12,8 +12,8 @@ struct vxc_backup_membership {
 };
 
 /* Call on the loop thread. Leaves *membership unchanged while the state is being repaired. */
-void vxc_backup_membership_gather(struct vxc_backup_membership *membership,
-                                  const struct vxc_node *node);
+void vxc_backup_membership_read_from_node(struct vxc_backup_membership *membership,
+                                          const struct vxc_node *node);
 bool vxc_backup_membership_equals(const struct vxc_backup_membership *a,
                                   const struct vxc_backup_membership *b);
 bool vxc_backup_membership_has_voter(const struct vxc_backup_membership *membership, uint64_t id);

@@ -71,21 +71,23 @@ static void parse_record(struct vxc_bytes value, const uint8_t cluster_id[16],
     }
 }
 
-int vxc_backup_record_open(struct vxc_backup_link *link, struct vxc_local_client **client,
+int vxc_backup_record_open(struct vxc_backup_node_link *link, struct vxc_local_client **client,
                            bool *has_record, struct vxc_error *err)
 {
-    int rv = vxc_backup_link_connect(link, client, err);
+    int rv = vxc_backup_node_link_connect(link, client, err);
 
     if (rv != 0) {
         return rv;
     }
     rv = vxc_local_client_await(
-        *client, vxc_local_client_hello(*client, vxc_text(""), vxc_text("vxc.backups")), NULL, err);
+        *client, vxc_local_client_add_hello(*client, vxc_text(""), vxc_text("vxc.backups")), NULL,
+        err);
     *has_record = rv == 0;
     if (rv != 0) {
         vxc_local_client_close(*client);
     }
-    return rv == VXC_ENOSPC || rv == VXC_ELIMIT ? vxc_backup_link_connect(link, client, err) : rv;
+    return rv == VXC_ENOSPC || rv == VXC_ELIMIT ? vxc_backup_node_link_connect(link, client, err)
+                                                : rv;
 }
 
 int vxc_backup_record_read(struct vxc_local_client *client, const uint8_t cluster_id[16],
@@ -93,8 +95,8 @@ int vxc_backup_record_read(struct vxc_local_client *client, const uint8_t cluste
 {
     struct vxc_request request = map_request(VXC_CALL_MAP_GET, "last");
     const struct vxc_reply *reply;
-    int rv =
-        vxc_local_client_await(client, vxc_local_client_request(client, &request), &reply, err);
+    int rv = vxc_local_client_await(client, vxc_local_client_add_stale_ok(client, &request), &reply,
+                                    err);
 
     *last = (struct vxc_backup_record){.unix_ms = 0};
     *is_busy = false;
@@ -105,7 +107,8 @@ int vxc_backup_record_read(struct vxc_local_client *client, const uint8_t cluste
         parse_record(reply->value, cluster_id, last);
     }
     request = map_request(VXC_CALL_MAP_GET, "busy");
-    rv = vxc_local_client_await(client, vxc_local_client_request(client, &request), &reply, err);
+    rv = vxc_local_client_await(client, vxc_local_client_add_stale_ok(client, &request), &reply,
+                                err);
     if (rv == 0) {
         *is_busy = reply->found;
     }
@@ -125,10 +128,12 @@ int vxc_backup_record_write(struct vxc_local_client *client, const uint8_t clust
                    ",\"node\":%" PRIu64 "}",
                    prefix, last->unix_ms, last->bytes, last->index, last->node_id);
     request.value = vxc_text(text);
-    return vxc_local_client_await(client, vxc_local_client_request(client, &request), NULL, err);
+    return vxc_local_client_await(client, vxc_local_client_add_stale_ok(client, &request), NULL,
+                                  err);
 }
 
-int vxc_backup_record_set_busy(struct vxc_local_client *client, bool is_busy, struct vxc_error *err)
+int vxc_backup_record_set_in_progress(struct vxc_local_client *client, bool is_busy,
+                                      struct vxc_error *err)
 {
     struct vxc_request request =
         map_request(is_busy ? VXC_CALL_MAP_PUT : VXC_CALL_MAP_REMOVE, "busy");
@@ -137,5 +142,6 @@ int vxc_backup_record_set_busy(struct vxc_local_client *client, bool is_busy, st
         request.value = vxc_text("1");
         request.ttl_ms = VXC_BACKUP_BUSY_MS;
     }
-    return vxc_local_client_await(client, vxc_local_client_request(client, &request), NULL, err);
+    return vxc_local_client_await(client, vxc_local_client_add_stale_ok(client, &request), NULL,
+                                  err);
 }

@@ -37,7 +37,7 @@ void vxc_backup_report_failure(struct vxc_backup_report *r, enum vxc_backup_fail
     (void)pthread_mutex_unlock(&r->lock);
     if (is_new) { /* log a repeated failure only if its code changes */
         (void)snprintf(text, sizeof text, "why=\"%s\"", err->text);
-        vxc_backup_link_log(r->link, VXC_LOGGED_BACKUP_FAILED, text);
+        vxc_backup_node_link_log(r->link, VXC_LOGGED_BACKUP_FAILED, text);
     }
 }
 
@@ -55,13 +55,14 @@ void vxc_backup_report_success(struct vxc_backup_report *r, enum vxc_backup_fail
     (void)snprintf(text, sizeof text, "failed_total=%" PRIu64, r->status.failed_total);
     (void)pthread_mutex_unlock(&r->lock);
     if (is_cleared) {
-        vxc_backup_link_log(r->link, VXC_LOGGED_BACKUP_WORKS, text);
+        vxc_backup_node_link_log(r->link, VXC_LOGGED_BACKUP_WORKS, text);
     }
 }
 
 /* ---- backups ---- */
 
-void vxc_backup_report_newest(struct vxc_backup_report *r, const struct vxc_backup_record *newest)
+void vxc_backup_report_newest_backup(struct vxc_backup_report *r,
+                                     const struct vxc_backup_record *newest)
 {
     (void)pthread_mutex_lock(&r->lock);
     r->status.last_unix_ms = newest->unix_ms;
@@ -78,8 +79,8 @@ void vxc_backup_report_capacity(struct vxc_backup_report *r, uint64_t bytes)
     (void)pthread_mutex_unlock(&r->lock);
 }
 
-void vxc_backup_report_made(struct vxc_backup_report *r, const char *name,
-                            const struct vxc_backup_record *made, uint64_t took_ms)
+void vxc_backup_report_completed(struct vxc_backup_report *r, const char *name,
+                                 const struct vxc_backup_record *made, uint64_t took_ms)
 {
     char text[512];
 
@@ -88,7 +89,7 @@ void vxc_backup_report_made(struct vxc_backup_report *r, const char *name,
     (void)pthread_mutex_unlock(&r->lock);
     (void)snprintf(text, sizeof text, "file=%s index=%" PRIu64 " bytes=%" PRIu64 " ms=%" PRIu64,
                    name, made->index, made->bytes, took_ms);
-    vxc_backup_link_log(r->link, VXC_LOGGED_BACKUP_SAVED, text);
+    vxc_backup_node_link_log(r->link, VXC_LOGGED_BACKUP_SAVED, text);
 }
 
 /* ---- watchdog for a hung directory ---- */
@@ -118,7 +119,7 @@ static bool on_progress(void *data, enum vxc_snapshot_step step, uint64_t done, 
     return !atomic_load(&r->link->canceled);
 }
 
-struct vxc_snapshot_progress vxc_backup_report_progress(struct vxc_backup_report *r)
+struct vxc_snapshot_progress vxc_backup_report_progress_callback(struct vxc_backup_report *r)
 {
     return (struct vxc_snapshot_progress){.data = r, .on_progress = on_progress};
 }
@@ -144,14 +145,14 @@ static void *run_watchdog(void *data)
                                 HANG_TIMEOUT_MS / 1000);
             vxc_backup_report_failure(r, VXC_BACKUP_FAILURE_DIRECTORY, &err);
         }
-        vxc_backup_link_sleep(r->link, WATCHDOG_INTERVAL_MS);
+        vxc_backup_node_link_sleep(r->link, WATCHDOG_INTERVAL_MS);
     }
     return NULL;
 }
 
 /* ---- creation and teardown ---- */
 
-void vxc_backup_report_init(struct vxc_backup_report *r, struct vxc_backup_link *link,
+void vxc_backup_report_init(struct vxc_backup_report *r, struct vxc_backup_node_link *link,
                             const char *path, uint64_t every_ms)
 {
     *r = (struct vxc_backup_report){

@@ -19,7 +19,7 @@ enum vxc_backup_failure {
 };
 
 struct vxc_backup_report {
-    struct vxc_backup_link *link;
+    struct vxc_backup_node_link *link;
     const char *path; /* of the backup directory */
     pthread_t watchdog;
     bool has_watchdog;
@@ -31,7 +31,7 @@ struct vxc_backup_report {
     struct vxc_backup_status status;
 };
 
-void vxc_backup_report_init(struct vxc_backup_report *report, struct vxc_backup_link *link,
+void vxc_backup_report_init(struct vxc_backup_report *report, struct vxc_backup_node_link *link,
                             const char *path, uint64_t every_ms);
 /* Starts the thread that detects a hung directory. Returns 0 or an errno value. */
 int vxc_backup_report_start_watchdog(struct vxc_backup_report *report);
@@ -43,18 +43,18 @@ void vxc_backup_report_free(struct vxc_backup_report *report);
 void vxc_backup_report_begin_io(struct vxc_backup_report *report);
 void vxc_backup_report_end_io(struct vxc_backup_report *report);
 /* For long directory reads: progress resets the watchdog, and a shutdown cancels the read. */
-struct vxc_snapshot_progress vxc_backup_report_progress(struct vxc_backup_report *report);
+struct vxc_snapshot_progress vxc_backup_report_progress_callback(struct vxc_backup_report *report);
 
 void vxc_backup_report_failure(struct vxc_backup_report *report, enum vxc_backup_failure failure,
                                const struct vxc_error *err);
 /* A readable directory may still be full, so VXC_BACKUP_FAILURE_DIRECTORY clears only that kind.
  * VXC_BACKUP_FAILURE_MAKING clears both. */
 void vxc_backup_report_success(struct vxc_backup_report *report, enum vxc_backup_failure failure);
-void vxc_backup_report_newest(struct vxc_backup_report *report,
-                              const struct vxc_backup_record *newest);
+void vxc_backup_report_newest_backup(struct vxc_backup_report *report,
+                                     const struct vxc_backup_record *newest);
 void vxc_backup_report_capacity(struct vxc_backup_report *report, uint64_t bytes);
-void vxc_backup_report_made(struct vxc_backup_report *report, const char *name,
-                            const struct vxc_backup_record *made, uint64_t took_ms);
+void vxc_backup_report_completed(struct vxc_backup_report *report, const char *name,
+                                 const struct vxc_backup_record *made, uint64_t took_ms);
 void vxc_backup_report_get_status(struct vxc_backup_report *report,
                                   struct vxc_backup_status *status);
 

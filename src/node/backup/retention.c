@@ -15,9 +15,9 @@ enum {
     VERIFIED_COUNT = 2,
 };
 
-struct entry {
+struct retention_candidate {
     struct vxc_backup_file *file;
-    enum vxc_backup_kind kind;
+    enum vxc_backup_file_status kind;
     bool is_new;
     bool is_verified;
     bool is_future; /* dated in the future: its date or the clock is wrong */
@@ -25,25 +25,25 @@ struct entry {
 };
 
 /* The days, or the weeks, for which a backup is kept. */
-struct periods {
+struct covered_periods {
     uint64_t *numbers;
     size_t count;
     size_t limit;
 };
 
-struct plan {
+struct retention_plan {
     const struct vxc_backup_retention *retention;
     struct vxc_backup_list list;
-    struct entry *entries; /* the newest first */
+    struct retention_candidate *entries; /* the newest first */
     size_t count;
-    struct periods days, weeks;
+    struct covered_periods days, weeks;
     uint64_t removed;
     uint64_t needed_bytes; /* free space that the next backup needs */
 };
 
 /* Of `periods` days or weeks, the number that need a file of their own, because the backups kept by
  * a more frequent rule cover only `covered` of them (at least one). */
-static uint64_t further_periods(uint64_t periods, uint64_t covered)
+static uint64_t count_uncovered_periods(uint64_t periods, uint64_t covered)
 {
     return periods - vxc_min_u64(periods, vxc_max_u64(covered, 1));
 }
@@ -52,16 +52,16 @@ uint64_t vxc_backup_policy_files_max(const struct vxc_backup_policy *policy, uin
 {
     const uint64_t days = policy->keep * every_ms / DAY_MS;
 
-    return policy->keep + further_periods(policy->daily, days) +
-           further_periods(policy->weekly, vxc_max_u64(days, policy->daily) / 7) + 1;
+    return policy->keep + count_uncovered_periods(policy->daily, days) +
+           count_uncovered_periods(policy->weekly, vxc_max_u64(days, policy->daily) / 7) + 1;
 }
 
 /* ---- selection ---- */
 
 static int compare_newest_first(const void *a, const void *b)
 {
-    const struct entry *left = a;
-    const struct entry *right = b;
+    const struct retention_candidate *left = a;
+    const struct retention_candidate *right = b;
 
     if (left->file->index != right->file->index) {
         return left->file->index < right->file->index ? 1 : -1;
@@ -77,7 +77,7 @@ static int compare_newest_first(const void *a, const void *b)
 
 /* Assigns a backup to day or week `number`. False if that already has one, or if enough periods are
  * covered. */
-static bool claim_period(struct periods *periods, uint64_t number)
+static bool try_cover_period(struct covered_periods *periods, uint64_t number)
 {
     if (periods->count == periods->limit) {
         return false;
@@ -91,17 +91,17 @@ static bool claim_period(struct periods *periods, uint64_t number)
     return true;
 }
 
-static bool claim_periods(struct plan *plan, uint64_t unix_ms)
+static bool try_cover_day_or_week(struct retention_plan *plan, uint64_t unix_ms)
 {
     const uint64_t day = unix_ms / DAY_MS;
-    const bool is_daily = claim_period(&plan->days, day);
-    const bool is_weekly = claim_period(&plan->weeks, (day + EPOCH_WEEKDAY) / 7);
+    const bool is_daily = try_cover_period(&plan->days, day);
+    const bool is_weekly = try_cover_period(&plan->weeks, (day + EPOCH_WEEKDAY) / 7);
 
     return is_daily || is_weekly;
 }
 
 /* Whether the next backup would fit without the expired files. */
-static bool would_fit(const struct plan *plan)
+static bool would_next_backup_fit(const struct retention_plan *plan)
 {
     uint64_t bytes = 0;
 
@@ -115,7 +115,7 @@ static bool would_fit(const struct plan *plan)
 
 /* Returns how many files it expired. Spares the newest keep_min good backups that the policy
  * keeps. */
-static size_t thin_out(struct plan *plan)
+static size_t expire_oldest_until_next_fits(struct retention_plan *plan)
 {
     const uint64_t keep_min = plan->retention->policy.keep_min;
     size_t staying = 0;
@@ -125,7 +125,8 @@ static size_t thin_out(struct plan *plan)
         good +=
             plan->entries[staying].kind == VXC_BACKUP_GOOD && !plan->entries[staying].is_expired;
     }
-    for (size_t i = plan->count; keep_min != 0 && i > staying && !would_fit(plan); i--) {
+    for (size_t i = plan->count; keep_min != 0 && i > staying && !would_next_backup_fit(plan);
+         i--) {
         expired += !plan->entries[i - 1].is_expired;
         plan->entries[i - 1].is_expired = true;
     }
@@ -134,7 +135,7 @@ static size_t thin_out(struct plan *plan)
 
 /* Marks what has expired and returns how many. `with_next`: as if the next backup existed, and had
  * to fit. */
-static size_t select_expired(struct plan *plan, bool with_next)
+static size_t select_expired(struct retention_plan *plan, bool with_next)
 {
     const uint64_t keep = plan->retention->policy.keep;
     uint64_t good = 0;
@@ -142,25 +143,25 @@ static size_t select_expired(struct plan *plan, bool with_next)
 
     plan->days.count = plan->weeks.count = 0;
     if (with_next) {
-        (void)claim_periods(plan, plan->retention->now_unix_ms);
+        (void)try_cover_day_or_week(plan, plan->retention->now_unix_ms);
     }
     for (size_t i = 0; i < plan->count; i++) {
-        struct entry *entry = &plan->entries[i];
+        struct retention_candidate *entry = &plan->entries[i];
 
         entry->is_expired = good > 0 && good + with_next >= keep;
         if (entry->kind == VXC_BACKUP_GOOD) {
             good++;
-            if (claim_periods(plan, entry->file->unix_ms)) {
+            if (try_cover_day_or_week(plan, entry->file->unix_ms)) {
                 entry->is_expired = false;
             }
         }
         expired += entry->is_expired;
     }
-    return expired + (with_next ? thin_out(plan) : 0);
+    return expired + (with_next ? expire_oldest_until_next_fits(plan) : 0);
 }
 
 /* VXC_ECORRUPT: a file selected to be kept has been marked as corrupt. */
-static int verify_newest(struct plan *plan, struct vxc_error *err)
+static int verify_newest(struct retention_plan *plan, struct vxc_error *err)
 {
     const struct vxc_backup_retention *r = plan->retention;
     struct vxc_error why = {0};
@@ -168,7 +169,7 @@ static int verify_newest(struct plan *plan, struct vxc_error *err)
     int rv = 0;
 
     for (size_t i = 0; rv == 0 && verified < VERIFIED_COUNT && i < plan->count; i++) {
-        struct entry *entry = &plan->entries[i];
+        struct retention_candidate *entry = &plan->entries[i];
 
         if (entry->kind != VXC_BACKUP_GOOD || entry->is_expired) {
             continue;
@@ -185,7 +186,7 @@ static int verify_newest(struct plan *plan, struct vxc_error *err)
 }
 
 /* Repeats the selection until the newest kept files pass verification. */
-static int select_and_verify(struct plan *plan, bool with_next, struct vxc_error *err)
+static int select_and_verify(struct retention_plan *plan, bool with_next, struct vxc_error *err)
 {
     int rv;
 
@@ -197,29 +198,31 @@ static int select_and_verify(struct plan *plan, bool with_next, struct vxc_error
 
 /* ---- the directory ---- */
 
-static void add_entry(struct plan *plan, struct vxc_backup_file *file)
+static void add_candidate(struct retention_plan *plan, struct vxc_backup_file *file)
 {
     const struct vxc_backup_retention *r = plan->retention;
     const bool is_new = r->made != NULL && strcmp(file->name, r->made) == 0;
-    const enum vxc_backup_kind kind =
+    const enum vxc_backup_file_status kind =
         file->index > r->index ? VXC_BACKUP_FOREIGN : vxc_backup_dir_classify(r->dir, file);
 
     if (kind != VXC_BACKUP_FOREIGN) {
-        plan->entries[plan->count++] = (struct entry){.file = file,
-                                                      .kind = kind,
-                                                      .is_new = is_new,
-                                                      .is_verified = is_new,
-                                                      .is_future = file->unix_ms > r->now_unix_ms};
+        plan->entries[plan->count++] =
+            (struct retention_candidate){.file = file,
+                                         .kind = kind,
+                                         .is_new = is_new,
+                                         .is_verified = is_new,
+                                         .is_future = file->unix_ms > r->now_unix_ms};
     }
 }
 
 /* The caller closes the plan even after a failure. */
-static int open_plan(struct plan *plan, const struct vxc_backup_retention *r, struct vxc_error *err)
+static int open_plan(struct retention_plan *plan, const struct vxc_backup_retention *r,
+                     struct vxc_error *err)
 {
     const struct vxc_snapshot_progress *progress = r->progress;
     int rv;
 
-    *plan = (struct plan){
+    *plan = (struct retention_plan){
         .retention = r, .days.limit = r->policy.daily, .weeks.limit = r->policy.weekly};
     rv = vxc_backup_dir_list(r->dir, &plan->list, err);
     if (rv != 0) {
@@ -236,13 +239,13 @@ static int open_plan(struct plan *plan, const struct vxc_backup_retention *r, st
             !progress->on_progress(progress->data, VXC_SNAPSHOT_CHECKING, i, plan->list.count)) {
             return vxc_error_set(err, VXC_ECANCELED, "the node is stopping");
         }
-        add_entry(plan, &plan->list.files[i]);
+        add_candidate(plan, &plan->list.files[i]);
     }
     qsort(plan->entries, plan->count, sizeof *plan->entries, compare_newest_first);
     return 0;
 }
 
-static void close_plan(struct plan *plan)
+static void close_plan(struct retention_plan *plan)
 {
     vxc_free(plan->list.files);
     vxc_free(plan->entries);
@@ -251,7 +254,7 @@ static void close_plan(struct plan *plan)
 }
 
 /* Takes the expired files out of the directory and the plan. */
-static int remove_expired(struct plan *plan, struct vxc_error *err)
+static int remove_expired(struct retention_plan *plan, struct vxc_error *err)
 {
     size_t kept = 0;
     int rv = 0;
@@ -268,7 +271,7 @@ static int remove_expired(struct plan *plan, struct vxc_error *err)
     return rv;
 }
 
-static int apply_policy(struct plan *plan, const struct vxc_backup_retention *r,
+static int apply_policy(struct retention_plan *plan, const struct vxc_backup_retention *r,
                         struct vxc_error *err)
 {
     int rv = open_plan(plan, r, err);
@@ -279,7 +282,7 @@ static int apply_policy(struct plan *plan, const struct vxc_backup_retention *r,
 
 int vxc_backup_retention_apply(const struct vxc_backup_retention *r, struct vxc_error *err)
 {
-    struct plan plan;
+    struct retention_plan plan;
     const int rv = apply_policy(&plan, r, err);
 
     close_plan(&plan);
@@ -289,15 +292,16 @@ int vxc_backup_retention_apply(const struct vxc_backup_retention *r, struct vxc_
 int vxc_backup_retention_free_space(const struct vxc_backup_retention *r, uint64_t needed_bytes,
                                     uint64_t *removed, struct vxc_error *err)
 {
-    struct plan plan;
+    struct retention_plan plan;
     int rv = apply_policy(&plan, r, err);
 
     plan.needed_bytes = needed_bytes;
     /* Backups that the policy still keeps are removed only as a last resort, and only if the next
      * one then fits. */
-    if (rv == 0 && plan.removed == 0 && select_expired(&plan, true) > 0 && would_fit(&plan)) {
+    if (rv == 0 && plan.removed == 0 && select_expired(&plan, true) > 0 &&
+        would_next_backup_fit(&plan)) {
         rv = select_and_verify(&plan, true, err);
-        if (rv == 0 && would_fit(&plan)) {
+        if (rv == 0 && would_next_backup_fit(&plan)) {
             rv = remove_expired(&plan, err);
         }
     }

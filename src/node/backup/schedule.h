@@ -13,7 +13,7 @@
 
 #define VXC_BACKUP_NEVER UINT64_MAX
 
-struct vxc_backup_schedule {
+struct vxc_backup_schedule_input {
     uint64_t every_ms;
     uint64_t now_unix_ms;
     uint64_t newest_unix_ms; /* the newest backup that this member knows of; 0 = none */
@@ -27,6 +27,6 @@ struct vxc_backup_schedule {
 
 /* Time until this member should make a backup; 0 = now, VXC_BACKUP_NEVER = not in the current
  * state. */
-uint64_t vxc_backup_schedule_wait_ms(const struct vxc_backup_schedule *schedule);
+uint64_t vxc_backup_schedule_wait_ms(const struct vxc_backup_schedule_input *schedule);
 
 #endif

@@ -17,7 +17,7 @@ static uint64_t unix_ms(void)
 }
 
 /* A record from a clock that was far ahead must not hide the backups that were made since. */
-static const struct vxc_backup_record *newest_backup(const struct vxc_backup_view *s)
+static const struct vxc_backup_record *newest_backup(const struct vxc_backup_local_view *s)
 {
     return s->recorded.unix_ms > s->found.unix_ms && s->recorded.unix_ms <= unix_ms() + s->every_ms
                ? &s->recorded
@@ -26,19 +26,19 @@ static const struct vxc_backup_record *newest_backup(const struct vxc_backup_vie
 
 /* Reports index 0 for a backup from an earlier epoch, because the new epoch's log may not continue
  * it. */
-static void report_newest(const struct vxc_backup_view *s)
+static void report_newest(const struct vxc_backup_local_view *s)
 {
     struct vxc_backup_record newest = *newest_backup(s);
 
     if (vxc_backup_predates_failover(&s->membership, newest.node_id, newest.index)) {
         newest.index = 0;
     }
-    vxc_backup_report_newest(s->report, &newest);
+    vxc_backup_report_newest_backup(s->report, &newest);
 }
 
 /* ---- the members ---- */
 
-static uint32_t compute_rank(const struct vxc_backup_view *s, struct vxc_rows rows)
+static uint32_t compute_takeover_rank(const struct vxc_backup_local_view *s, struct vxc_rows rows)
 {
     struct vxc_bytes id;
     struct vxc_bytes value;
@@ -54,8 +54,8 @@ static uint32_t compute_rank(const struct vxc_backup_view *s, struct vxc_rows ro
     return rank;
 }
 
-static int update_rank(struct vxc_backup_view *s, struct vxc_local_client *client,
-                       struct vxc_error *err)
+static int update_takeover_rank(struct vxc_backup_local_view *s, struct vxc_local_client *client,
+                                struct vxc_error *err)
 {
     const struct vxc_request request = vxc_request(VXC_CALL_MEMBER_LIST);
     const struct vxc_reply *reply;
@@ -65,9 +65,10 @@ static int update_rank(struct vxc_backup_view *s, struct vxc_local_client *clien
     if (s->stats.primary_id == s->stats.node_id) {
         return 0;
     }
-    rv = vxc_local_client_await(client, vxc_local_client_request(client, &request), &reply, err);
+    rv = vxc_local_client_await(client, vxc_local_client_add_stale_ok(client, &request), &reply,
+                                err);
     if (rv == 0) {
-        s->rank = compute_rank(s, reply->rows);
+        s->rank = compute_takeover_rank(s, reply->rows);
     }
     return rv;
 }
@@ -80,11 +81,11 @@ static bool has_cluster_id(const struct vxc_node_stats *stats)
     return memcmp(stats->cluster_id, none, sizeof none) != 0;
 }
 
-int vxc_backup_view_refresh(struct vxc_backup_view *s, struct vxc_error *err)
+int vxc_backup_local_view_refresh(struct vxc_backup_local_view *s, struct vxc_error *err)
 {
     struct vxc_local_client *client;
     bool has_record;
-    int rv = vxc_backup_link_stats(s->link, &s->stats, err);
+    int rv = vxc_backup_node_link_read_node_stats(s->link, &s->stats, err);
 
     if (rv != 0) {
         return rv;
@@ -113,7 +114,7 @@ int vxc_backup_view_refresh(struct vxc_backup_view *s, struct vxc_error *err)
         !vxc_backup_membership_has_voter(&s->membership, s->recorded.node_id)) {
         s->recorded = (struct vxc_backup_record){.unix_ms = 0};
     }
-    rv = rv != 0 ? rv : update_rank(s, client, err);
+    rv = rv != 0 ? rv : update_takeover_rank(s, client, err);
     vxc_local_client_close(client);
     report_newest(s);
     return rv;
@@ -121,13 +122,13 @@ int vxc_backup_view_refresh(struct vxc_backup_view *s, struct vxc_error *err)
 
 /* ---- the directory ---- */
 
-int vxc_backup_view_scan(struct vxc_backup_view *s, struct vxc_error *err)
+int vxc_backup_local_view_scan_directory(struct vxc_backup_local_view *s, struct vxc_error *err)
 {
     struct vxc_backup_file file;
     int rv;
 
     vxc_backup_report_begin_io(s->report);
-    rv = vxc_backup_dir_newest(s->directory, unix_ms(), &file, err);
+    rv = vxc_backup_dir_find_newest(s->directory, unix_ms(), &file, err);
     vxc_backup_report_end_io(s->report);
     if (rv == 0) {
         s->scanned_ms = vxc_clock_now_ms();
@@ -140,21 +141,22 @@ int vxc_backup_view_scan(struct vxc_backup_view *s, struct vxc_error *err)
     return rv;
 }
 
-void vxc_backup_view_record_backup(struct vxc_backup_view *s, const struct vxc_backup_record *made)
+void vxc_backup_local_view_record_backup(struct vxc_backup_local_view *s,
+                                         const struct vxc_backup_record *made)
 {
     s->wait_started_ms = vxc_clock_now_ms();
     s->found = *made;
     report_newest(s);
 }
 
-uint64_t vxc_backup_view_wait_ms(const struct vxc_backup_view *s)
+uint64_t vxc_backup_local_view_ms_until_due(const struct vxc_backup_local_view *s)
 {
     const struct vxc_backup_record *newest = newest_backup(s);
     /* A backup from before the last failover does not count: a cluster restored from it could
      * reissue the new epoch's fencing tokens. */
     const bool is_outdated =
         vxc_backup_predates_failover(&s->membership, newest->node_id, newest->index);
-    const struct vxc_backup_schedule schedule = {
+    const struct vxc_backup_schedule_input schedule = {
         .every_ms = s->every_ms,
         .now_unix_ms = unix_ms(),
         .newest_unix_ms = is_outdated ? 0 : newest->unix_ms,

@@ -7,8 +7,8 @@
 #include "node/backup/directory.h"
 #include "node/backup/report.h"
 
-struct vxc_backup_view {
-    struct vxc_backup_link *link;
+struct vxc_backup_local_view {
+    struct vxc_backup_node_link *link;
     struct vxc_backup_report *report;
     struct vxc_backup_dir *directory;
     uint64_t every_ms;
@@ -25,13 +25,13 @@ struct vxc_backup_view {
 };
 
 /* Queries the node, waiting for its loop to run. Fails if the node is busy or stopping. */
-int vxc_backup_view_refresh(struct vxc_backup_view *view, struct vxc_error *err);
+int vxc_backup_local_view_refresh(struct vxc_backup_local_view *view, struct vxc_error *err);
 /* Scans the directory for backups, including those of other members and of earlier runs. */
-int vxc_backup_view_scan(struct vxc_backup_view *view, struct vxc_error *err);
+int vxc_backup_local_view_scan_directory(struct vxc_backup_local_view *view, struct vxc_error *err);
 /* Records a backup that this member has made. */
-void vxc_backup_view_record_backup(struct vxc_backup_view *view,
-                                   const struct vxc_backup_record *made);
+void vxc_backup_local_view_record_backup(struct vxc_backup_local_view *view,
+                                         const struct vxc_backup_record *made);
 /* Time until this member should make a backup; 0 = now, UINT64_MAX = not in the current state. */
-uint64_t vxc_backup_view_wait_ms(const struct vxc_backup_view *view);
+uint64_t vxc_backup_local_view_ms_until_due(const struct vxc_backup_local_view *view);
 
 #endif

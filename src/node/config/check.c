@@ -18,7 +18,7 @@ static bool is_given(const char *text)
     return text != NULL && text[0] != '\0';
 }
 
-static int check_address(const struct vxc_config *config, struct vxc_error *err)
+static int check_host_needs_tls(const struct vxc_config *config, struct vxc_error *err)
 {
     if (config->host == NULL || vxc_host_is_loopback(config->host) || is_given(config->tls)) {
         return 0;
@@ -36,8 +36,9 @@ static int check_address(const struct vxc_config *config, struct vxc_error *err)
 
 /* Members on non-loopback addresses need a secret, and either TLS or explicit consent to
  * plaintext. */
-static int check_exposure(const struct vxc_config *config, const struct vxc_cluster_spec *spec,
-                          struct vxc_error *err)
+static int check_remote_members_are_secured(const struct vxc_config *config,
+                                            const struct vxc_cluster_address_list *spec,
+                                            struct vxc_error *err)
 {
     for (uint32_t i = 0; i < spec->count; i++) {
         const char *address = spec->members[i].address;
@@ -65,9 +66,9 @@ static int check_exposure(const struct vxc_config *config, const struct vxc_clus
 }
 
 int vxc_config_check_own_address(const struct vxc_config *config,
-                                 const struct vxc_cluster_spec *spec, struct vxc_error *err)
+                                 const struct vxc_cluster_address_list *spec, struct vxc_error *err)
 {
-    const char *address = vxc_cluster_spec_address(spec, config->node_id);
+    const char *address = vxc_cluster_address_list_find(spec, config->node_id);
     struct vxc_endpoint endpoint = {0};
 
     if (!is_given(config->initial_cluster) || is_given(config->advertise) || address == NULL) {
@@ -102,7 +103,7 @@ static int check_members_can_authenticate(const struct vxc_config *config, struc
     return 0;
 }
 
-static int check_listens(const struct vxc_config *config, struct vxc_error *err)
+static int check_host_is_set(const struct vxc_config *config, struct vxc_error *err)
 {
     return config->host != NULL
                ? 0
@@ -111,8 +112,8 @@ static int check_listens(const struct vxc_config *config, struct vxc_error *err)
                      "option host is not set, but a cluster member must listen on an address");
 }
 
-int vxc_config_discover(const struct vxc_config *config, struct vxc_cluster_spec *names,
-                        struct vxc_error *err)
+int vxc_config_parse_discover_option(const struct vxc_config *config,
+                                     struct vxc_cluster_address_list *names, struct vxc_error *err)
 {
     const bool has_id = config->node_id != 1 || vxc_config_source(config, "node-id") != NOT_GIVEN;
     const uint16_t port = (uint16_t)(config->port != 0 ? config->port : VXC_DISCOVERY_PORT);
@@ -139,13 +140,13 @@ int vxc_config_discover(const struct vxc_config *config, struct vxc_cluster_spec
     if (vxc_cluster_parse_discover(config->discover, port, names, err) != 0) {
         return vxc_error_prefix(err, "--discover");
     }
-    rv = check_listens(config, err);
+    rv = check_host_is_set(config, err);
     rv = rv != 0 ? rv : check_members_can_authenticate(config, err);
-    return rv != 0 ? rv : check_exposure(config, names, err);
+    return rv != 0 ? rv : check_remote_members_are_secured(config, names, err);
 }
 
-int vxc_config_cluster(const struct vxc_config *config, struct vxc_cluster_spec *spec,
-                       struct vxc_error *err)
+int vxc_config_parse_cluster_members(const struct vxc_config *config,
+                                     struct vxc_cluster_address_list *spec, struct vxc_error *err)
 {
     int rv;
 
@@ -158,7 +159,7 @@ int vxc_config_cluster(const struct vxc_config *config, struct vxc_cluster_spec 
                              "--initial-cluster creates a new cluster and --join joins an existing "
                              "one: specify only one of them");
     }
-    if (check_listens(config, err) != 0) {
+    if (check_host_is_set(config, err) != 0) {
         return VXC_EINVAL;
     }
     rv = is_given(config->join) ? vxc_cluster_parse_join(config->join, spec, err)
@@ -167,14 +168,14 @@ int vxc_config_cluster(const struct vxc_config *config, struct vxc_cluster_spec 
         return vxc_error_prefix(err, is_given(config->join) ? "--join" : "--initial-cluster");
     }
     if (is_given(config->initial_cluster) &&
-        vxc_cluster_spec_address(spec, config->node_id) == NULL) {
+        vxc_cluster_address_list_find(spec, config->node_id) == NULL) {
         return vxc_error_set(err, VXC_EINVAL,
                              "--initial-cluster does not list this node (--node-id %" PRIu64 ")",
                              config->node_id);
     }
     rv =
         is_given(config->join) || spec->count > 1 ? check_members_can_authenticate(config, err) : 0;
-    return rv != 0 ? rv : check_exposure(config, spec, err);
+    return rv != 0 ? rv : check_remote_members_are_secured(config, spec, err);
 }
 
 /* ---- addresses and names that vxcd passes on ---- */
@@ -241,7 +242,7 @@ static int check_option_syntax(const struct vxc_option *o, const struct vxc_conf
 
 /* ---- heartbeat and election timeout ---- */
 
-static bool heartbeat_fits(const struct vxc_config *config)
+static bool heartbeat_fits_election_timeout(const struct vxc_config *config)
 {
     return config->heartbeat_ms * VXC_HEARTBEATS_PER_ELECTION_MIN <= config->election_timeout_ms;
 }
@@ -254,16 +255,16 @@ static uint64_t suggested_heartbeat_ms(uint64_t election_timeout_ms)
     return election_timeout_ms / ratio;
 }
 
-void vxc_config_fit_heartbeat(struct vxc_config *config)
+void vxc_config_lower_default_heartbeat(struct vxc_config *config)
 {
-    if (!heartbeat_fits(config)) {
+    if (!heartbeat_fits_election_timeout(config)) {
         config->heartbeat_ms = suggested_heartbeat_ms(config->election_timeout_ms);
     }
 }
 
 static int check_heartbeat(const struct vxc_config *config, struct vxc_error *err)
 {
-    if (heartbeat_fits(config)) {
+    if (heartbeat_fits_election_timeout(config)) {
         return 0;
     }
     return vxc_error_set(err, VXC_EINVAL,
@@ -291,7 +292,7 @@ int vxc_config_check_supported(const struct vxc_config *config, struct vxc_error
         char other[64];
 
         if ((o->traits & VXCD_ONLY) != 0 && !vxc_option_has_default(config, o)) {
-            vxc_option_variable(o, other);
+            vxc_option_env_variable_name(o, other);
             return vxc_error_set(
                 err, VXC_EINVAL,
                 "option %s (%s) is \"%.100s\", but only vxcd supports it; unset it "
@@ -320,8 +321,8 @@ static int check_ports(const struct vxc_config *config, struct vxc_error *err)
 
 /* ---- all checks ---- */
 
-int vxc_config_collect(const struct vxc_config_collector *collector, const char *const *options,
-                       int rv, const struct vxc_error *err)
+int vxc_config_collect_error(const struct vxc_config_error_collector *collector,
+                             const char *const *options, int rv, const struct vxc_error *err)
 {
     if (rv == 0 || collector == NULL) {
         return rv;
@@ -332,53 +333,58 @@ int vxc_config_collect(const struct vxc_config_collector *collector, const char 
 
 #define OPTIONS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
-static int check(const struct vxc_config *config, const struct vxc_config_collector *collector,
-                 struct vxc_cluster_spec *spec, struct vxc_error *err)
+static int check_all_options(const struct vxc_config *config,
+                             const struct vxc_config_error_collector *collector,
+                             struct vxc_cluster_address_list *spec, struct vxc_error *err)
 {
-    int rv = vxc_config_collect(collector, NULL, vxc_config_check_supported(config, err), err);
+    int rv =
+        vxc_config_collect_error(collector, NULL, vxc_config_check_supported(config, err), err);
 
     for (size_t i = 0; rv == 0 && i < vxc_option_count; i++) {
         const struct vxc_option *o = &vxc_option_table[i];
 
-        rv = vxc_config_collect(collector, OPTIONS(o->name), check_option_syntax(o, config, err),
-                                err);
+        rv = vxc_config_collect_error(collector, OPTIONS(o->name),
+                                      check_option_syntax(o, config, err), err);
     }
     if (rv == 0) {
-        rv = vxc_config_collect(collector, OPTIONS("host"), check_address(config, err), err);
+        rv = vxc_config_collect_error(collector, OPTIONS("host"), check_host_needs_tls(config, err),
+                                      err);
     }
     if (rv == 0) {
-        rv = vxc_config_collect(collector, OPTIONS("admin", "port"), check_ports(config, err), err);
+        rv = vxc_config_collect_error(collector, OPTIONS("admin", "port"), check_ports(config, err),
+                                      err);
     }
     if (rv == 0) {
-        rv = vxc_config_collect(collector, OPTIONS("heartbeat", "election-timeout"),
-                                check_heartbeat(config, err), err);
+        rv = vxc_config_collect_error(collector, OPTIONS("heartbeat", "election-timeout"),
+                                      check_heartbeat(config, err), err);
     }
     if (rv == 0) { /* `spec` is only scratch space here */
-        rv = vxc_config_collect(collector, OPTIONS("discover", "expect"),
-                                vxc_config_discover(config, spec, err), err);
+        rv = vxc_config_collect_error(collector, OPTIONS("discover", "expect"),
+                                      vxc_config_parse_discover_option(config, spec, err), err);
     }
-    if (rv == 0 && (rv = vxc_config_cluster(config, spec, err)) != 0) {
+    if (rv == 0 && (rv = vxc_config_parse_cluster_members(config, spec, err)) != 0) {
         spec->count = 0;
-        rv = vxc_config_collect(collector, OPTIONS("initial-cluster", "join"), rv, err);
+        rv = vxc_config_collect_error(collector, OPTIONS("initial-cluster", "join"), rv, err);
     }
     return rv;
 }
 
-int vxc_config_check(const struct vxc_config *config, struct vxc_cluster_spec *spec,
+int vxc_config_check(const struct vxc_config *config, struct vxc_cluster_address_list *spec,
                      struct vxc_error *err)
 {
-    return check(config, NULL, spec, err);
+    return check_all_options(config, NULL, spec, err);
 }
 
 int vxc_config_check_all(const struct vxc_config *config,
-                         const struct vxc_config_collector *collector, struct vxc_error *err)
+                         const struct vxc_config_error_collector *collector, struct vxc_error *err)
 {
-    struct vxc_cluster_spec spec;
-    const int rv = check(config, collector, &spec, err);
+    struct vxc_cluster_address_list spec;
+    const int rv = check_all_options(config, collector, &spec, err);
 
-    return rv != 0 ? rv
-                   : vxc_config_collect(collector, OPTIONS("port", "host", "initial-cluster"),
-                                        vxc_config_check_own_address(config, &spec, err), err);
+    return rv != 0
+               ? rv
+               : vxc_config_collect_error(collector, OPTIONS("port", "host", "initial-cluster"),
+                                          vxc_config_check_own_address(config, &spec, err), err);
 }
 
 bool vxc_config_is_plaintext(const struct vxc_config *config)

@@ -27,8 +27,8 @@ const size_t vxc_option_count = sizeof vxc_option_table / sizeof vxc_option_tabl
 static_assert(sizeof vxc_option_table / sizeof vxc_option_table[0] <= VXC_OPTIONS_MAX,
               "raise VXC_OPTIONS_MAX");
 
-void vxc_config_logger(const struct vxc_config *config, enum vxc_log_level level,
-                       struct vxc_logger *logger)
+void vxc_config_init_logger(const struct vxc_config *config, enum vxc_log_level level,
+                            struct vxc_logger *logger)
 {
     vxc_logger_init(logger, level);
     logger->node_id = config->discover[0] != '\0' ? 0 : config->node_id; /* 0 = not known yet */
@@ -193,7 +193,7 @@ int vxc_option_set(struct vxc_config *config, const struct vxc_option *o, const 
     return VXC_EINVAL;
 }
 
-void vxc_option_variable(const struct vxc_option *o, char name[64])
+void vxc_option_env_variable_name(const struct vxc_option *o, char name[64])
 {
     size_t i = sizeof "VERTX_CLUSTER_" - 1;
 

@@ -39,7 +39,7 @@ struct vxc_config {
 
     /* The remaining fields are not user options. */
     char *texts;                       /* owned: one allocation with all string values */
-    uint8_t given_by[VXC_OPTIONS_MAX]; /* enum vxc_given_rank of each row of the table */
+    uint8_t given_by[VXC_OPTIONS_MAX]; /* enum vxc_option_source of each row of the table */
     bool lacks_unit[VXC_OPTIONS_MAX];  /* the option was given as digits only */
     /* Set by vxcd, which serves `admin`, handles --help and --version, owns the format of stderr
      * and never changes its working directory. */
@@ -63,8 +63,8 @@ void vxc_config_release(struct vxc_config *config);
 
 /* Initializes a logger for messages about this node that come from outside it. */
 struct vxc_logger;
-void vxc_config_logger(const struct vxc_config *config, enum vxc_log_level level,
-                       struct vxc_logger *logger);
+void vxc_config_init_logger(const struct vxc_config *config, enum vxc_log_level level,
+                            struct vxc_logger *logger);
 
 /* Makes one path option absolute, or all of them, so that the host program may change its working
  * directory. vxcd keeps its paths as they were given. VXC_ENOMEM. */
@@ -75,10 +75,10 @@ int vxc_config_resolve_paths(struct vxc_config *config, struct vxc_error *err);
  * VXC_EINVAL names the bad value and its source. */
 int vxc_config_load(int argc, char **argv, struct vxc_config *config, struct vxc_error *err);
 
-/* Validates the options against each other, and fills in *spec as vxc_config_cluster() does.
- * VXC_EINVAL. */
-struct vxc_cluster_spec;
-int vxc_config_check(const struct vxc_config *config, struct vxc_cluster_spec *spec,
+/* Validates the options against each other, and fills in *spec as
+ * vxc_config_parse_cluster_members() does. VXC_EINVAL. */
+struct vxc_cluster_address_list;
+int vxc_config_check(const struct vxc_config *config, struct vxc_cluster_address_list *spec,
                      struct vxc_error *err);
 
 /* Calls back for each setting that is valid but probably a mistake. */
@@ -90,7 +90,8 @@ int vxc_config_check_backup_directory(const char *backup, const char *data, stru
 
 /* Calls back with a warning for each VERTX_CLUSTER_ environment variable that is unknown or
  * ignored. */
-void vxc_config_unknown_variables(void *data, void (*on_unknown)(void *data, const char *text));
+void vxc_config_report_unknown_variables(void *data,
+                                         void (*on_unknown)(void *data, const char *text));
 
 /* Prints the options with defaults and environment variables. */
 void vxc_config_help(FILE *out);
@@ -100,23 +101,24 @@ void vxc_config_help(FILE *out);
 /* Parses initial_cluster or join. With neither, count is 0: the node is alone or has stored its
  * members. VXC_EINVAL: malformed, both given, this node is not listed, or a network is exposed
  * without a secret. */
-int vxc_config_cluster(const struct vxc_config *config, struct vxc_cluster_spec *spec,
-                       struct vxc_error *err);
+int vxc_config_parse_cluster_members(const struct vxc_config *config,
+                                     struct vxc_cluster_address_list *spec, struct vxc_error *err);
 
 /* Parses the discover option; count 0 = not given. VXC_EINVAL. */
-int vxc_config_discover(const struct vxc_config *config, struct vxc_cluster_spec *names,
-                        struct vxc_error *err);
+int vxc_config_parse_discover_option(const struct vxc_config *config,
+                                     struct vxc_cluster_address_list *names, struct vxc_error *err);
 
 /* Checks that the node listens where initial_cluster expects it, unless it advertises another
  * address. VXC_EINVAL. */
 int vxc_config_check_own_address(const struct vxc_config *config,
-                                 const struct vxc_cluster_spec *spec, struct vxc_error *err);
+                                 const struct vxc_cluster_address_list *spec,
+                                 struct vxc_error *err);
 
 /* Validates the HOST:PORT of --admin, which needs TLS except on loopback. VXC_EINVAL. */
 int vxc_config_check_admin(const char *address, bool has_tls, struct vxc_error *err);
 
 /* Lowers the default heartbeat to fit a short election timeout. */
-void vxc_config_fit_heartbeat(struct vxc_config *config);
+void vxc_config_lower_default_heartbeat(struct vxc_config *config);
 
 /* Whether the node accepts plaintext on a non-loopback address. */
 bool vxc_config_is_plaintext(const struct vxc_config *config);

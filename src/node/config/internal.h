@@ -50,9 +50,9 @@ const struct vxc_option *vxc_option_find(const char *name, size_t size);
 /* Finds an option by either spelling that a file allows: node-id or VERTX_CLUSTER_NODE_ID. */
 const struct vxc_option *vxc_option_find_any_spelling(const char *name);
 /* Reports an unknown option and suggests a similar name. Returns VXC_EINVAL. */
-int vxc_option_unknown(const char *where, const char *name, struct vxc_error *err);
+int vxc_option_report_unknown(const char *where, const char *name, struct vxc_error *err);
 /* Writes the name of the option's environment variable. */
-void vxc_option_variable(const struct vxc_option *o, char name[64]);
+void vxc_option_env_variable_name(const struct vxc_option *o, char name[64]);
 /* The field that holds the option's value. */
 const void *vxc_option_field(const struct vxc_config *config, const struct vxc_option *o);
 /* Whether the option's value is a string. */
@@ -74,20 +74,20 @@ const char *vxc_option_text(const struct vxc_config *config, const struct vxc_op
 
 /* vxcd stops at the first error. `vxc config check` runs the same code with a collector, which
  * receives every error and lets the code continue. */
-struct vxc_config_collector {
+struct vxc_config_error_collector {
     void *data;
     /* `options`: the possible causes, ending with NULL. NULL if the text names its source. */
     void (*on_error)(void *data, const char *const *options, const char *text);
 };
 
 /* Returns rv; or, if there is a collector, passes the error to it and returns 0. */
-int vxc_config_collect(const struct vxc_config_collector *collector, const char *const *options,
-                       int rv, const struct vxc_error *err);
+int vxc_config_collect_error(const struct vxc_config_error_collector *collector,
+                             const char *const *options, int rv, const struct vxc_error *err);
 
 /* Runs every check that vxcd makes before creating a node. The collector may be NULL.
  * VXC_EINVAL. */
 int vxc_config_check_all(const struct vxc_config *config,
-                         const struct vxc_config_collector *collector, struct vxc_error *err);
+                         const struct vxc_config_error_collector *collector, struct vxc_error *err);
 
 /* ---- paths.c ---- */
 
@@ -96,45 +96,46 @@ bool vxc_config_path_is_within(const char *path, const char *directory);
 
 /* ---- sources.c: option values and their sources ---- */
 
-enum vxc_given_rank { NOT_GIVEN, BY_SERVICE_LINK, BY_FILE, BY_ENVIRONMENT, BY_FLAG, BY_PROGRAM };
+enum vxc_option_source { NOT_GIVEN, BY_SERVICE_LINK, BY_FILE, BY_ENVIRONMENT, BY_FLAG, BY_PROGRAM };
 
 /* For each option, the unparsed value from the source with the highest precedence. Within one
  * source, the last value wins. */
-struct vxc_given_options {
+struct vxc_raw_options {
     struct {
-        enum vxc_given_rank rank;
+        enum vxc_option_source rank;
         const char *value;    /* borrowed */
         const char *variable; /* environment variable; NULL = the option's usual one */
         unsigned line;        /* in the configuration file */
         char *copy;           /* owned: the value, if converted from its form in the environment */
     } options[VXC_OPTIONS_MAX];
-    const char *path;                             /* the configuration file */
-    const struct vxc_config_collector *collector; /* may be NULL */
+    const char *path;                                   /* the configuration file */
+    const struct vxc_config_error_collector *collector; /* may be NULL */
 };
 
-void vxc_given_record(struct vxc_given_options *given, const struct vxc_option *o,
-                      enum vxc_given_rank rank, const char *value);
-void vxc_given_record_line(struct vxc_given_options *given, const struct vxc_option *o,
-                           unsigned line, const char *value);
+void vxc_raw_options_record(struct vxc_raw_options *given, const struct vxc_option *o,
+                            enum vxc_option_source rank, const char *value);
+void vxc_raw_options_record_file_line(struct vxc_raw_options *given, const struct vxc_option *o,
+                                      unsigned line, const char *value);
 /* Records the options in the environment. With `embedded`, short variable names also count, and
  * values point into the environment unconverted. */
-void vxc_given_record_environment(struct vxc_given_options *given, bool embedded);
+void vxc_raw_options_record_environment(struct vxc_raw_options *given, bool embedded);
 /* Records the options in argv, and sets config->help and config->version. VXC_EINVAL. */
-int vxc_given_record_flags(struct vxc_given_options *given, int argc, char **argv,
-                           struct vxc_config *config, struct vxc_error *err);
+int vxc_raw_options_record_flags(struct vxc_raw_options *given, int argc, char **argv,
+                                 struct vxc_config *config, struct vxc_error *err);
 /* Describes a value's source: "default", "--port", "VERTX_CLUSTER_PORT", "vxcd.conf:3". */
-void vxc_given_origin(const struct vxc_given_options *given, const struct vxc_option *o,
-                      char text[VXC_ERROR_TEXT_MAX]);
+void vxc_raw_options_describe_source(const struct vxc_raw_options *given,
+                                     const struct vxc_option *o, char text[VXC_ERROR_TEXT_MAX]);
 /* Sets one option to its given value. */
-int vxc_given_apply(const struct vxc_given_options *given, const struct vxc_option *o,
-                    struct vxc_config *config, struct vxc_error *err);
+int vxc_raw_options_apply(const struct vxc_raw_options *given, const struct vxc_option *o,
+                          struct vxc_config *config, struct vxc_error *err);
 /* Overwrites all given options in *config, which borrows the strings. */
-int vxc_given_apply_all(struct vxc_given_options *given, struct vxc_config *config,
-                        struct vxc_error *err);
-void vxc_given_free(struct vxc_given_options *given);
+int vxc_raw_options_apply_all(struct vxc_raw_options *given, struct vxc_config *config,
+                              struct vxc_error *err);
+void vxc_raw_options_free(struct vxc_raw_options *given);
 
-enum vxc_given_rank vxc_given_rank_of(const struct vxc_given_options *given, const char *name);
+enum vxc_option_source vxc_raw_options_source_of(const struct vxc_raw_options *given,
+                                                 const char *name);
 /* The source of an option's applied value. */
-enum vxc_given_rank vxc_config_source(const struct vxc_config *config, const char *name);
+enum vxc_option_source vxc_config_source(const struct vxc_config *config, const char *name);
 
 #endif

@@ -13,16 +13,16 @@
 static int on_setting(void *data, unsigned line, const char *name, const char *value,
                       struct vxc_error *err)
 {
-    struct vxc_given_options *given = data;
+    struct vxc_raw_options *given = data;
     const struct vxc_option *o = vxc_option_find_any_spelling(name);
 
     if (o == NULL) {
         char where[VXC_ERROR_TEXT_MAX];
 
         (void)snprintf(where, sizeof where, "%s:%u", given->path, line);
-        return vxc_option_unknown(where, name, err);
+        return vxc_option_report_unknown(where, name, err);
     }
-    vxc_given_record_line(given, o, line, value);
+    vxc_raw_options_record_file_line(given, o, line, value);
     return 0;
 }
 
@@ -33,8 +33,8 @@ static bool name_equals(const char *name, size_t size, const char *word)
     return size == strlen(word) && memcmp(name, word, size) == 0;
 }
 
-int vxc_given_record_flags(struct vxc_given_options *given, int argc, char **argv,
-                           struct vxc_config *config, struct vxc_error *err)
+int vxc_raw_options_record_flags(struct vxc_raw_options *given, int argc, char **argv,
+                                 struct vxc_config *config, struct vxc_error *err)
 {
     for (int i = 1; i < argc; i++) {
         const char *name = argv[i];
@@ -62,7 +62,7 @@ int vxc_given_record_flags(struct vxc_given_options *given, int argc, char **arg
         if (o == NULL && !name_equals(name, size, "config")) {
             char plain[64];
             (void)snprintf(plain, sizeof plain, "%.*s", (int)(size < 60 ? size : 60), name);
-            return vxc_option_unknown("command line", plain, err);
+            return vxc_option_report_unknown("command line", plain, err);
         }
         if (value == NULL && o != NULL && o->kind == KIND_SWITCH) {
             value = "true";
@@ -75,7 +75,7 @@ int vxc_given_record_flags(struct vxc_given_options *given, int argc, char **arg
         if (o == NULL) {
             given->path = value;
         } else {
-            vxc_given_record(given, o, BY_FLAG, value);
+            vxc_raw_options_record(given, o, BY_FLAG, value);
         }
     }
     return 0;
@@ -103,7 +103,8 @@ void vxc_config_free(struct vxc_config *config)
 
 /* Applies the given values and those of the file at given->path: all of them or none. Frees
  * *given. */
-static int apply(struct vxc_given_options *given, struct vxc_config *config, struct vxc_error *err)
+static int apply_raw_options_and_file(struct vxc_raw_options *given, struct vxc_config *config,
+                                      struct vxc_error *err)
 {
     struct vxc_buffer text = {0}; /* contents of the file */
     struct vxc_config next = *config;
@@ -114,20 +115,20 @@ static int apply(struct vxc_given_options *given, struct vxc_config *config, str
         next.file_is_empty = text.size == 1 && /* only the terminating NUL */
                              strcmp(given->path, "/dev/null") != 0;
     }
-    rv = rv != 0 ? rv : vxc_given_apply_all(given, &next, err);
+    rv = rv != 0 ? rv : vxc_raw_options_apply_all(given, &next, err);
     rv = rv != 0 ? rv : vxc_config_assign(config, &next, err);
     vxc_buffer_free(&text);
-    vxc_given_free(given);
+    vxc_raw_options_free(given);
     return rv;
 }
 
-static int find(const char *operation, const char *name, const struct vxc_option **o,
-                struct vxc_error *err)
+static int find_option_or_fail(const char *operation, const char *name, const struct vxc_option **o,
+                               struct vxc_error *err)
 {
     name = name == NULL ? "" : name;
     *o = vxc_option_find_any_spelling(name);
     if (*o == NULL) {
-        (void)vxc_option_unknown(operation, name, err);
+        (void)vxc_option_report_unknown(operation, name, err);
         return VXC_EINVAL;
     }
     return 0;
@@ -136,10 +137,10 @@ static int find(const char *operation, const char *name, const struct vxc_option
 int vxc_config_set(struct vxc_config *config, const char *name, const char *value,
                    struct vxc_error *err)
 {
-    struct vxc_given_options given = {0};
+    struct vxc_raw_options given = {0};
     const struct vxc_option *o;
 
-    if (find("vxc_config_set", name, &o, err) != 0) {
+    if (find_option_or_fail("vxc_config_set", name, &o, err) != 0) {
         return VXC_EINVAL;
     }
     if (value == NULL && o->kind == KIND_ADDRESS) {
@@ -150,8 +151,8 @@ int vxc_config_set(struct vxc_config *config, const char *name, const char *valu
     if (value == NULL) {
         return vxc_error_set(err, VXC_EINVAL, "option %s: the value is NULL", o->name);
     }
-    vxc_given_record(&given, o, BY_PROGRAM, value);
-    return apply(&given, config, err);
+    vxc_raw_options_record(&given, o, BY_PROGRAM, value);
+    return apply_raw_options_and_file(&given, config, err);
 }
 
 int vxc_config_get(const struct vxc_config *config, const char *name, char *value, size_t size,
@@ -161,7 +162,7 @@ int vxc_config_get(const struct vxc_config *config, const char *name, char *valu
     const char *text;
     char buffer[64];
 
-    if (find("vxc_config_get", name, &o, err) != 0) {
+    if (find_option_or_fail("vxc_config_get", name, &o, err) != 0) {
         return VXC_EINVAL;
     }
     text = vxc_option_text(config, o, buffer);
@@ -183,31 +184,31 @@ void vxc_config_set_log(struct vxc_config *config, void *data,
 
 int vxc_config_read_file(struct vxc_config *config, const char *path, struct vxc_error *err)
 {
-    struct vxc_given_options given = {.path = path};
+    struct vxc_raw_options given = {.path = path};
 
     return path == NULL ? vxc_error_set(err, VXC_EINVAL, "vxc_config_read_file: the path is NULL")
-                        : apply(&given, config, err);
+                        : apply_raw_options_and_file(&given, config, err);
 }
 
 int vxc_config_read_environment(struct vxc_config *config, struct vxc_error *err)
 {
-    struct vxc_given_options given = {0};
+    struct vxc_raw_options given = {0};
 
-    vxc_given_record_environment(&given, false);
-    return apply(&given, config, err);
+    vxc_raw_options_record_environment(&given, false);
+    return apply_raw_options_and_file(&given, config, err);
 }
 
 int vxc_config_read_arguments(struct vxc_config *config, int argc, char **argv,
                               struct vxc_error *err)
 {
-    struct vxc_given_options given = {0};
-    const int rv = vxc_given_record_flags(&given, argc, argv, config, err);
+    struct vxc_raw_options given = {0};
+    const int rv = vxc_raw_options_record_flags(&given, argc, argv, config, err);
 
     if (rv != 0 || config->help || config->version) {
         return rv;
     }
-    vxc_given_record_environment(&given, false);
-    return apply(&given, config, err);
+    vxc_raw_options_record_environment(&given, false);
+    return apply_raw_options_and_file(&given, config, err);
 }
 
 /* ---- vxcd ---- */
@@ -233,7 +234,7 @@ static void print_help_row(FILE *out, const char *flag, const char *text)
 
     while (*text != '\0') {
         const char *line = text;
-        const size_t size = vxc_wrap_next(&text, TEXT_WIDTH);
+        const size_t size = vxc_wrap_next_line(&text, TEXT_WIDTH);
 
         fprintf(out, "  %-*s %.*s\n", FLAG_WIDTH, flag, (int)size, line);
         flag = "";
@@ -256,7 +257,7 @@ void vxc_config_help(FILE *out)
 
         (void)snprintf(flag, sizeof flag, "--%s %s", o->name,
                        o->kind == KIND_SWITCH ? "" : o->value);
-        vxc_option_variable(o, name);
+        vxc_option_env_variable_name(o, name);
         print_help_row(out, flag, o->help);
         if ((o->traits & NO_VARIABLE) == 0) {
             (void)snprintf(source, sizeof source, "[%s, default %s]", name,

@@ -20,18 +20,18 @@ static const char *const client_variables[] = {
 
 /* ---- suggestions ---- */
 
-struct guess {
+struct name_suggestion {
     const char *word;
     const char *best; /* NULL = no candidate is close enough */
     size_t distance;
 };
 
-static struct guess begin_guess(const char *word)
+static struct name_suggestion begin_name_suggestion(const char *word)
 {
-    return (struct guess){.word = word, .distance = GUESS_DISTANCE_MAX + 1};
+    return (struct name_suggestion){.word = word, .distance = GUESS_DISTANCE_MAX + 1};
 }
 
-static void consider(struct guess *guess, const char *candidate)
+static void consider_name_candidate(struct name_suggestion *guess, const char *candidate)
 {
     const size_t d = vxc_edit_distance(guess->word, candidate);
 
@@ -41,16 +41,16 @@ static void consider(struct guess *guess, const char *candidate)
     }
 }
 
-int vxc_option_unknown(const char *where, const char *name, struct vxc_error *err)
+int vxc_option_report_unknown(const char *where, const char *name, struct vxc_error *err)
 {
     static const char *const others[] = {"config", "help", "version"};
-    struct guess guess = begin_guess(name);
+    struct name_suggestion guess = begin_name_suggestion(name);
 
     for (size_t i = 0; i < vxc_option_count; i++) {
-        consider(&guess, vxc_option_table[i].name);
+        consider_name_candidate(&guess, vxc_option_table[i].name);
     }
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
-        consider(&guess, others[i]);
+        consider_name_candidate(&guess, others[i]);
     }
     if (guess.best == NULL) {
         return vxc_error_set(err, VXC_EINVAL, "%s: unknown option \"%.100s\"; see vxcd --help",
@@ -91,7 +91,7 @@ bool vxc_config_is_client_variable(const char *variable)
 }
 
 /* Matches the port variables of a Kubernetes service: "PORT_7400_TCP", "..._PORT_7400_TCP_ADDR". */
-static bool is_service_port_variable(const char *name)
+static bool is_kubernetes_port_variable(const char *name)
 {
     for (const char *at = strstr(name, "PORT_"); at != NULL; at = strstr(at + 1, "PORT_")) {
         const char *after_digits = at + 5 + strspn(at + 5, "0123456789");
@@ -107,10 +107,10 @@ static bool is_service_port_variable(const char *name)
 
 /* Kubernetes sets such variables for each service in the namespace, including those whose names
  * begin with vertx-cluster. */
-static bool is_service_variable(const char *name, const char *value)
+static bool is_kubernetes_service_variable(const char *name, const char *value)
 {
     return strstr(name, "SERVICE_HOST") != NULL || strstr(name, "SERVICE_PORT") != NULL ||
-           is_service_port_variable(name) || strstr(value, "://") != NULL;
+           is_kubernetes_port_variable(name) || strstr(value, "://") != NULL;
 }
 
 /* Returns true and writes a warning if the variable is unknown or ignored. `name` excludes the
@@ -119,7 +119,7 @@ static bool is_unknown_variable(const char *name, const char *value, char text[V
 {
     const struct vxc_option *o = vxc_option_find_any_spelling(name);
     char names[VXC_OPTIONS_MAX][64];
-    struct guess guess = begin_guess(name);
+    struct name_suggestion guess = begin_name_suggestion(name);
 
     if (o != NULL && (o->traits & NO_VARIABLE) != 0) {
         (void)snprintf(text, VXC_ERROR_TEXT_MAX,
@@ -129,15 +129,15 @@ static bool is_unknown_variable(const char *name, const char *value, char text[V
         return true;
     }
     for (size_t i = 0; i < sizeof client_variables / sizeof client_variables[0]; i++) {
-        consider(&guess, client_variables[i]);
+        consider_name_candidate(&guess, client_variables[i]);
     }
     for (size_t i = 0; i < vxc_option_count; i++) {
         if ((vxc_option_table[i].traits & NO_VARIABLE) == 0) {
-            vxc_option_variable(&vxc_option_table[i], names[i]);
-            consider(&guess, names[i] + sizeof PREFIX - 1);
+            vxc_option_env_variable_name(&vxc_option_table[i], names[i]);
+            consider_name_candidate(&guess, names[i] + sizeof PREFIX - 1);
         }
     }
-    if (guess.distance == 0 || is_service_variable(name, value)) {
+    if (guess.distance == 0 || is_kubernetes_service_variable(name, value)) {
         return false;
     }
     (void)snprintf(text, VXC_ERROR_TEXT_MAX, PREFIX "%.100s is not a vxcd variable%s%s%s", name,
@@ -146,7 +146,8 @@ static bool is_unknown_variable(const char *name, const char *value, char text[V
     return true;
 }
 
-void vxc_config_unknown_variables(void *data, void (*on_unknown)(void *data, const char *text))
+void vxc_config_report_unknown_variables(void *data,
+                                         void (*on_unknown)(void *data, const char *text))
 {
     for (char **at = environ; at != NULL && *at != NULL; at++) {
         const char *equals = strchr(*at, '=');

@@ -14,7 +14,7 @@ static const struct {
     const char *variable;
 } short_names[] = {{"node-id", "NODE_ID"}, {"host", "CLUSTER_HOST"}, {"port", "CLUSTER_PORT"}};
 
-static const char *short_name(const struct vxc_option *o)
+static const char *unprefixed_env_variable(const struct vxc_option *o)
 {
     for (size_t i = 0; i < sizeof short_names / sizeof short_names[0]; i++) {
         if (strcmp(short_names[i].name, o->name) == 0) {
@@ -24,8 +24,8 @@ static const char *short_name(const struct vxc_option *o)
     return NULL;
 }
 
-void vxc_given_record(struct vxc_given_options *given, const struct vxc_option *o,
-                      enum vxc_given_rank rank, const char *value)
+void vxc_raw_options_record(struct vxc_raw_options *given, const struct vxc_option *o,
+                            enum vxc_option_source rank, const char *value)
 {
     const size_t at = (size_t)(o - vxc_option_table);
 
@@ -35,10 +35,10 @@ void vxc_given_record(struct vxc_given_options *given, const struct vxc_option *
     }
 }
 
-void vxc_given_record_line(struct vxc_given_options *given, const struct vxc_option *o,
-                           unsigned line, const char *value)
+void vxc_raw_options_record_file_line(struct vxc_raw_options *given, const struct vxc_option *o,
+                                      unsigned line, const char *value)
 {
-    vxc_given_record(given, o, BY_FILE, value);
+    vxc_raw_options_record(given, o, BY_FILE, value);
     if (given->options[o - vxc_option_table].rank == BY_FILE) {
         given->options[o - vxc_option_table].line = line;
     }
@@ -46,7 +46,7 @@ void vxc_given_record_line(struct vxc_given_options *given, const struct vxc_opt
 
 /* If a service is named vertx-cluster, Kubernetes sets VERTX_CLUSTER_PORT=tcp://10.0.0.1:7400 in
  * all containers. Any explicitly configured value outranks that. */
-static bool is_service_link(const struct vxc_option *o, const char *value)
+static bool is_kubernetes_service_link(const struct vxc_option *o, const char *value)
 {
     return strcmp(o->name, "port") == 0 && strstr(value, "://") != NULL;
 }
@@ -66,34 +66,36 @@ static const char *strip_trailing_newlines(const char *value, char **copy)
     return value;
 }
 
-void vxc_given_record_environment(struct vxc_given_options *given, bool embedded)
+void vxc_raw_options_record_environment(struct vxc_raw_options *given, bool embedded)
 {
     for (size_t i = 0; i < vxc_option_count; i++) {
         const struct vxc_option *o = &vxc_option_table[i];
-        const char *other = embedded ? short_name(o) : NULL;
+        const char *other = embedded ? unprefixed_env_variable(o) : NULL;
         const char *value;
         char name[64];
 
         if ((o->traits & NO_VARIABLE) != 0) {
             continue;
         }
-        vxc_option_variable(o, name);
+        vxc_option_env_variable_name(o, name);
         value = getenv(name);
         if (other != NULL && getenv(other) != NULL &&
-            (value == NULL || (is_service_link(o, value) && !is_service_link(o, getenv(other))))) {
+            (value == NULL || (is_kubernetes_service_link(o, value) &&
+                               !is_kubernetes_service_link(o, getenv(other))))) {
             value = getenv(other);
             given->options[i].variable = other;
         }
         if (value != NULL) {
             value = embedded ? value : strip_trailing_newlines(value, &given->options[i].copy);
-            vxc_given_record(given, o, is_service_link(o, value) ? BY_SERVICE_LINK : BY_ENVIRONMENT,
-                             value);
+            vxc_raw_options_record(
+                given, o, is_kubernetes_service_link(o, value) ? BY_SERVICE_LINK : BY_ENVIRONMENT,
+                value);
         }
     }
 }
 
-void vxc_given_origin(const struct vxc_given_options *given, const struct vxc_option *o,
-                      char text[VXC_ERROR_TEXT_MAX])
+void vxc_raw_options_describe_source(const struct vxc_raw_options *given,
+                                     const struct vxc_option *o, char text[VXC_ERROR_TEXT_MAX])
 {
     const size_t at = (size_t)(o - vxc_option_table);
 
@@ -112,7 +114,7 @@ void vxc_given_origin(const struct vxc_given_options *given, const struct vxc_op
         break;
     case BY_ENVIRONMENT:
     case BY_SERVICE_LINK:
-        vxc_option_variable(o, text);
+        vxc_option_env_variable_name(o, text);
         if (given->options[at].variable != NULL) {
             (void)snprintf(text, VXC_ERROR_TEXT_MAX, "%s", given->options[at].variable);
         }
@@ -120,8 +122,8 @@ void vxc_given_origin(const struct vxc_given_options *given, const struct vxc_op
     }
 }
 
-int vxc_given_apply(const struct vxc_given_options *given, const struct vxc_option *o,
-                    struct vxc_config *config, struct vxc_error *err)
+int vxc_raw_options_apply(const struct vxc_raw_options *given, const struct vxc_option *o,
+                          struct vxc_config *config, struct vxc_error *err)
 {
     const size_t at = (size_t)(o - vxc_option_table);
     const char *value = given->options[at].value;
@@ -134,7 +136,7 @@ int vxc_given_apply(const struct vxc_given_options *given, const struct vxc_opti
         (void)snprintf(where, sizeof where, "%s:%u: %s", given->path, given->options[at].line,
                        o->name);
     } else {
-        vxc_given_origin(given, o, where);
+        vxc_raw_options_describe_source(given, o, where);
     }
     if (given->options[at].rank == BY_SERVICE_LINK) {
         if (config->port != 0) {
@@ -151,7 +153,7 @@ int vxc_given_apply(const struct vxc_given_options *given, const struct vxc_opti
     return vxc_option_set(config, o, where, value, err);
 }
 
-void vxc_given_free(struct vxc_given_options *given)
+void vxc_raw_options_free(struct vxc_raw_options *given)
 {
     for (size_t i = 0; i < vxc_option_count; i++) {
         vxc_free(given->options[i].copy);
@@ -160,13 +162,14 @@ void vxc_given_free(struct vxc_given_options *given)
 
 /* ---- options that depend on each other ---- */
 
-enum vxc_given_rank vxc_given_rank_of(const struct vxc_given_options *given, const char *name)
+enum vxc_option_source vxc_raw_options_source_of(const struct vxc_raw_options *given,
+                                                 const char *name)
 {
     return given->options[vxc_option_find(name, strlen(name)) - vxc_option_table].rank;
 }
 
 /* Of initial-cluster and join, the one from the higher-ranking source overrides the other. */
-static void choose_initial_cluster_or_join(struct vxc_given_options *given)
+static void choose_initial_cluster_or_join(struct vxc_raw_options *given)
 {
     const size_t initial =
         (size_t)(vxc_option_find("initial-cluster", sizeof "initial-cluster" - 1) -
@@ -184,15 +187,15 @@ static void choose_initial_cluster_or_join(struct vxc_given_options *given)
     }
 }
 
-enum vxc_given_rank vxc_config_source(const struct vxc_config *config, const char *name)
+enum vxc_option_source vxc_config_source(const struct vxc_config *config, const char *name)
 {
     return config->given_by[vxc_option_find(name, strlen(name)) - vxc_option_table];
 }
 
 /* A file may allow plaintext on a non-loopback address only if the host was chosen deliberately, in
  * the file or by a flag. VXC_EINVAL if the host comes from the environment. */
-static int check_plaintext_source(const struct vxc_given_options *given,
-                                  const struct vxc_config *config, struct vxc_error *err)
+static int check_plaintext_host_not_from_env(const struct vxc_raw_options *given,
+                                             const struct vxc_config *config, struct vxc_error *err)
 {
     if (vxc_config_source(config, "i-accept-plaintext-on") != BY_FILE ||
         vxc_config_source(config, "host") != BY_ENVIRONMENT || vxc_host_is_loopback(config->host) ||
@@ -207,28 +210,28 @@ static int check_plaintext_source(const struct vxc_given_options *given,
                          config->host);
 }
 
-int vxc_given_apply_all(struct vxc_given_options *given, struct vxc_config *config,
-                        struct vxc_error *err)
+int vxc_raw_options_apply_all(struct vxc_raw_options *given, struct vxc_config *config,
+                              struct vxc_error *err)
 {
     int rv = 0;
 
     choose_initial_cluster_or_join(given);
     for (size_t i = 0; rv == 0 && i < vxc_option_count; i++) {
-        rv = vxc_given_apply(given, &vxc_option_table[i], config, err);
+        rv = vxc_raw_options_apply(given, &vxc_option_table[i], config, err);
         if (rv != 0) {
             /* an error collector lets the validation continue, with the option's default */
             given->options[i].rank = NOT_GIVEN;
             config->given_by[i] = NOT_GIVEN;
         }
-        rv = vxc_config_collect(given->collector, NULL, rv, err);
+        rv = vxc_config_collect_error(given->collector, NULL, rv, err);
     }
     if (rv != 0) {
         return rv;
     }
     if (vxc_config_source(config, "heartbeat") == NOT_GIVEN) {
         config->heartbeat_ms = VXC_HEARTBEAT_MS_DEFAULT;
-        vxc_config_fit_heartbeat(config);
+        vxc_config_lower_default_heartbeat(config);
     }
-    return vxc_config_collect(given->collector, NULL, check_plaintext_source(given, config, err),
-                              err);
+    return vxc_config_collect_error(given->collector, NULL,
+                                    check_plaintext_host_not_from_env(given, config, err), err);
 }

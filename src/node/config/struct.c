@@ -45,7 +45,7 @@ static const struct {
 
 enum { FIELD_COUNT = sizeof fields / sizeof fields[0] };
 
-static bool is_in_struct(const struct vxc_option *o)
+static bool is_in_node_options_struct(const struct vxc_option *o)
 {
     for (size_t i = 0; i < FIELD_COUNT; i++) {
         if (fields[i].in_config == o->offset) {
@@ -56,14 +56,14 @@ static bool is_in_struct(const struct vxc_option *o)
 }
 
 /* A program that was compiled with an earlier header has fewer fields. */
-static bool has_field(const struct vxc_node_options *options, size_t i)
+static bool caller_struct_has_field(const struct vxc_node_options *options, size_t i)
 {
     return fields[i].in_struct + fields[i].size <= (options->struct_size & ~READS_ENVIRONMENT);
 }
 
 static void to_struct(const struct vxc_config *config, struct vxc_node_options *options)
 {
-    for (size_t i = 0; i < FIELD_COUNT && has_field(options, i); i++) {
+    for (size_t i = 0; i < FIELD_COUNT && caller_struct_has_field(options, i); i++) {
         memcpy((char *)options + fields[i].in_struct, (const char *)config + fields[i].in_config,
                fields[i].size);
     }
@@ -78,7 +78,7 @@ static int from_struct(const struct vxc_node_options *options, struct vxc_config
                             "the options are not initialized: call vxc_node_options() first");
         return VXC_EINVAL;
     }
-    for (size_t i = 0; i < FIELD_COUNT && has_field(options, i); i++) {
+    for (size_t i = 0; i < FIELD_COUNT && caller_struct_has_field(options, i); i++) {
         memcpy((char *)config + fields[i].in_config, (const char *)options + fields[i].in_struct,
                fields[i].size);
     }
@@ -97,14 +97,15 @@ struct vxc_node_options vxc_node_options(void)
 int vxc_node_options_environment(struct vxc_node_options *options, struct vxc_error *err)
 {
     struct vxc_config config = vxc_config_defaults();
-    struct vxc_given_options given = {0};
+    struct vxc_raw_options given = {0};
     size_t mark = 0;
     int rv = from_struct(options, &config, err);
 
-    vxc_given_record_environment(&given, true);
+    vxc_raw_options_record_environment(&given, true);
     for (size_t i = 0; rv == 0 && i < vxc_option_count; i++) {
-        rv = vxc_given_apply(&given, &vxc_option_table[i], &config, err);
-        if (given.options[i].rank != NOT_GIVEN && !is_in_struct(&vxc_option_table[i])) {
+        rv = vxc_raw_options_apply(&given, &vxc_option_table[i], &config, err);
+        if (given.options[i].rank != NOT_GIVEN &&
+            !is_in_node_options_struct(&vxc_option_table[i])) {
             mark = READS_ENVIRONMENT;
         }
     }
@@ -142,7 +143,7 @@ int vxc_node_create_tls(const struct vxc_node_options *options, const char *tls,
                         struct vxc_node **node, struct vxc_error *err)
 {
     struct vxc_config config = vxc_config_defaults();
-    struct vxc_given_options given = {0};
+    struct vxc_raw_options given = {0};
     int rv = from_struct(options, &config, err);
 
     if (rv != 0) {
@@ -152,19 +153,19 @@ int vxc_node_create_tls(const struct vxc_node_options *options, const char *tls,
         return vxc_error_set(err, VXC_EINVAL, "option data: a data directory is required");
     }
     if ((options->struct_size & READS_ENVIRONMENT) != 0) {
-        vxc_given_record_environment(&given, true);
+        vxc_raw_options_record_environment(&given, true);
     }
     if (tls != NULL && tls[0] != '\0') {
-        vxc_given_record(&given, vxc_option_find("tls", sizeof "tls" - 1), BY_PROGRAM, tls);
+        vxc_raw_options_record(&given, vxc_option_find("tls", sizeof "tls" - 1), BY_PROGRAM, tls);
     }
     if (config.heartbeat_ms == VXC_HEARTBEAT_MS_DEFAULT) {
-        vxc_config_fit_heartbeat(&config);
+        vxc_config_lower_default_heartbeat(&config);
     }
     for (size_t i = 0; rv == 0 && i < vxc_option_count; i++) {
         const struct vxc_option *o = &vxc_option_table[i];
 
-        rv = is_in_struct(o) ? check_field(&config, o, err)
-                             : vxc_given_apply(&given, o, &config, err);
+        rv = is_in_node_options_struct(o) ? check_field(&config, o, err)
+                                          : vxc_raw_options_apply(&given, o, &config, err);
     }
     return rv != 0 ? rv : vxc_node_create_from_config(&config, node, err);
 }

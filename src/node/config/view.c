@@ -110,7 +110,7 @@ bool vxc_config_describe(size_t index, struct vxc_config_description *d)
                                          .help = o->help,
                                          .section = o->section};
     if ((o->traits & NO_VARIABLE) == 0) {
-        vxc_option_variable(o, d->variable);
+        vxc_option_env_variable_name(o, d->variable);
     }
     (void)snprintf(d->default_value, sizeof d->default_value, "%s",
                    value_of(&defaults, o, buffer).text);
@@ -131,18 +131,18 @@ bool vxc_config_describe(size_t index, struct vxc_config_description *d)
 
 /* ---- reading all sources ---- */
 
-struct view {
-    const struct vxc_config_viewer *viewer;
+struct config_inspection {
+    const struct vxc_config_inspect_callbacks *viewer;
     struct vxc_config *config;
-    struct vxc_given_options given;
+    struct vxc_raw_options given;
     unsigned lines[VXC_OPTIONS_MAX]; /* each option's last line in the file; 0 = absent */
     bool is_valid;
 };
 
-static void report(struct view *v, bool is_fatal, const char *format, ...)
+static void report_problem(struct config_inspection *v, bool is_fatal, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-static void report(struct view *v, bool is_fatal, const char *format, ...)
+static void report_problem(struct config_inspection *v, bool is_fatal, const char *format, ...)
 {
     char text[2 * VXC_ERROR_TEXT_MAX];
     va_list args;
@@ -155,7 +155,7 @@ static void report(struct view *v, bool is_fatal, const char *format, ...)
 }
 
 /* vxcd does not parse a line that is overridden, but will as soon as the override is removed. */
-static void warn_if_invalid(struct view *v, const struct vxc_option *o, unsigned line,
+static void warn_if_invalid(struct config_inspection *v, const struct vxc_option *o, unsigned line,
                             const char *value)
 {
     struct vxc_config scratch = {0};
@@ -164,32 +164,32 @@ static void warn_if_invalid(struct view *v, const struct vxc_option *o, unsigned
 
     (void)snprintf(where, sizeof where, "%s:%u: %s", v->given.path, line, o->name);
     if (vxc_option_set(&scratch, o, where, value, &err) != 0) {
-        report(v, false, "%s (this line is overridden)", err.text);
+        report_problem(v, false, "%s (this line is overridden)", err.text);
     }
 }
 
 static int on_line(void *data, unsigned line, const char *name, const char *value,
                    struct vxc_error *err)
 {
-    struct view *v = data;
+    struct config_inspection *v = data;
     const struct vxc_option *o = name == NULL ? NULL : vxc_option_find_any_spelling(name);
     size_t at;
     char where[VXC_ERROR_TEXT_MAX];
 
     (void)snprintf(where, sizeof where, "%s:%u", v->given.path, line);
     if (name == NULL) {
-        report(v, true, "%s: %s", where, value);
+        report_problem(v, true, "%s: %s", where, value);
         return 0;
     }
     if (o == NULL) {
-        (void)vxc_option_unknown(where, name, err);
-        report(v, true, "%s", err->text);
+        (void)vxc_option_report_unknown(where, name, err);
+        report_problem(v, true, "%s", err->text);
         return 0;
     }
     at = (size_t)(o - vxc_option_table);
     if (v->lines[at] != 0) {
-        report(v, false, "%s: %s: also set on line %u; this line takes precedence", where, o->name,
-               v->lines[at]);
+        report_problem(v, false, "%s: %s: also set on line %u; this line takes precedence", where,
+                       o->name, v->lines[at]);
     }
     v->lines[at] = line;
     if (v->given.options[at].rank == BY_FILE) {
@@ -197,49 +197,52 @@ static int on_line(void *data, unsigned line, const char *name, const char *valu
     } else if (v->given.options[at].rank > BY_FILE) {
         warn_if_invalid(v, o, line, value);
     }
-    vxc_given_record_line(&v->given, o, line, value);
+    vxc_raw_options_record_file_line(&v->given, o, line, value);
     return 0;
 }
 
 static void on_unknown_variable(void *data, const char *text)
 {
-    report(data, false, "%s", text);
+    report_problem(data, false, "%s", text);
 }
 
-static void read_all(struct view *v, int argc, char **argv, struct vxc_buffer *text)
+static void read_all_sources(struct config_inspection *v, int argc, char **argv,
+                             struct vxc_buffer *text)
 {
     struct vxc_error err = {0};
 
-    if (vxc_given_record_flags(&v->given, argc, argv, v->config, &err) != 0) {
-        report(v, true, "%s", err.text);
+    if (vxc_raw_options_record_flags(&v->given, argc, argv, v->config, &err) != 0) {
+        report_problem(v, true, "%s", err.text);
     }
-    vxc_config_unknown_variables(v, on_unknown_variable);
-    vxc_given_record_environment(&v->given, false);
+    vxc_config_report_unknown_variables(v, on_unknown_variable);
+    vxc_raw_options_record_environment(&v->given, false);
     if (v->given.path == NULL) {
         return;
     }
-    if (vxc_settings_read_all(v->given.path, text, on_line, v, &err) != 0) {
-        report(v, true, "%s", err.text);
+    if (vxc_settings_read_past_errors(v->given.path, text, on_line, v, &err) != 0) {
+        report_problem(v, true, "%s", err.text);
     } else if (text->size == 1 &&
                strcmp(v->given.path, "/dev/null") != 0) { /* only the terminating NUL */
-        report(v, false, "%s: the file is empty; it may have been truncated", v->given.path);
+        report_problem(v, false, "%s: the file is empty; it may have been truncated",
+                       v->given.path);
     }
 }
 
 /* Prefixes the text with the origin of the first of these options that was given. */
-static void report_with_origin(struct view *v, bool is_fatal, const char *const *names,
+static void report_with_origin(struct config_inspection *v, bool is_fatal, const char *const *names,
                                const char *text)
 {
     char origin[VXC_ERROR_TEXT_MAX];
 
     for (; names != NULL && *names != NULL; names++) {
-        if (vxc_given_rank_of(&v->given, *names) != NOT_GIVEN) {
-            vxc_given_origin(&v->given, vxc_option_find(*names, strlen(*names)), origin);
-            report(v, is_fatal, "%s: %s", origin, text);
+        if (vxc_raw_options_source_of(&v->given, *names) != NOT_GIVEN) {
+            vxc_raw_options_describe_source(&v->given, vxc_option_find(*names, strlen(*names)),
+                                            origin);
+            report_problem(v, is_fatal, "%s: %s", origin, text);
             return;
         }
     }
-    report(v, is_fatal, "%s", text);
+    report_problem(v, is_fatal, "%s", text);
 }
 
 static void on_error(void *data, const char *const *options, const char *text)
@@ -256,11 +259,11 @@ static void on_warning(void *data, const char *option, const char *text)
 
 /* A file that is readable and invalid is an error. One that is missing or unreadable is a warning,
  * because the node may run as another user or on another machine. */
-static void report_file_problem(struct view *v, const char *option, bool is_readable,
+static void report_file_problem(struct config_inspection *v, const char *option, bool is_readable,
                                 const char *text)
 {
-    report(v, is_readable, "%s: %s%s", option, text,
-           is_readable ? "" : " (vxcd does not start unless it can access this)");
+    report_problem(v, is_readable, "%s: %s%s", option, text,
+                   is_readable ? "" : " (vxcd does not start unless it can access this)");
 }
 
 static bool can_read(const char *directory, const char *name)
@@ -271,7 +274,7 @@ static bool can_read(const char *directory, const char *name)
            access(path, R_OK) == 0;
 }
 
-static void check_credentials(struct view *v)
+static void check_credentials(struct config_inspection *v)
 {
     const char *secret_file = v->config->secret_file;
     const char *tls = v->config->tls;
@@ -292,7 +295,7 @@ static void check_credentials(struct view *v)
     vxc_tls_context_free(context);
 }
 
-static void check_directories(struct view *v)
+static void check_directories(struct config_inspection *v)
 {
     const char *data = v->config->data;
     char parent[VXC_CONFIG_TEXT_MAX];
@@ -302,7 +305,7 @@ static void check_directories(struct view *v)
     (void)snprintf(parent, sizeof parent, "%s", data);
     if (stat(data, &status) == 0 ? !S_ISDIR(status.st_mode)
                                  : errno == ENOTDIR || errno == ENAMETOOLONG) {
-        report(v, true, "data: %.200s is not a directory and cannot be created", data);
+        report_problem(v, true, "data: %.200s is not a directory and cannot be created", data);
     } else if (access(dirname(parent), F_OK) != 0 && errno == ENOENT) {
         (void)vxc_error_set(&err, VXC_EINVAL, "the parent directory of %.200s does not exist",
                             data);
@@ -316,7 +319,7 @@ static void check_directories(struct view *v)
 
 /* ---- entry point ---- */
 
-static void report_values(struct view *v)
+static void report_values(struct config_inspection *v)
 {
     for (size_t i = 0; i < vxc_option_count; i++) {
         const struct vxc_option *o = &vxc_option_table[i];
@@ -324,7 +327,7 @@ static void report_values(struct view *v)
         char buffer[64];
         struct vxc_config_value value = value_of(v->config, o, buffer);
 
-        vxc_given_origin(&v->given, o, origin);
+        vxc_raw_options_describe_source(&v->given, o, origin);
         if (v->given.options[i].rank == NOT_GIVEN && strcmp(o->name, "heartbeat") == 0 &&
             value.number != VXC_HEARTBEAT_MS_DEFAULT) {
             (void)snprintf(origin, sizeof origin, "follows election-timeout");
@@ -334,24 +337,24 @@ static void report_values(struct view *v)
     }
 }
 
-bool vxc_config_view(int argc, char **argv, const struct vxc_config_viewer *viewer)
+bool vxc_config_inspect(int argc, char **argv, const struct vxc_config_inspect_callbacks *viewer)
 {
     struct vxc_config config = vxc_config_defaults();
-    struct view v = {.viewer = viewer, .config = &config, .is_valid = true};
-    const struct vxc_config_collector collector = {&v, on_error};
+    struct config_inspection v = {.viewer = viewer, .config = &config, .is_valid = true};
+    const struct vxc_config_error_collector collector = {&v, on_error};
     struct vxc_buffer text = {0}; /* contents of the file; values point into it */
     struct vxc_error err = {0};
 
     config.is_vxcd = true;
     v.given.collector = &collector;
-    read_all(&v, argc, argv, &text);
-    (void)vxc_given_apply_all(&v.given, &config, &err); /* errors go to the collector */
+    read_all_sources(&v, argc, argv, &text);
+    (void)vxc_raw_options_apply_all(&v.given, &config, &err); /* errors go to the collector */
     (void)vxc_config_check_all(&config, &collector, &err);
     vxc_config_warnings(&config, &v, on_warning);
     check_credentials(&v);
     check_directories(&v);
     report_values(&v);
     vxc_buffer_free(&text);
-    vxc_given_free(&v.given);
+    vxc_raw_options_free(&v.given);
     return v.is_valid;
 }

@@ -17,7 +17,7 @@ struct vxc_config_value {
 };
 
 /* Callback arguments are valid only during the call. */
-struct vxc_config_viewer {
+struct vxc_config_inspect_callbacks {
     void *data;
     /* Called for each option, in table order. */
     void (*on_value)(void *data, const struct vxc_config_value *value);
@@ -28,7 +28,7 @@ struct vxc_config_viewer {
 
 /* Evaluates vxcd's arguments, including --config, and the environment. Returns false if vxcd would
  * reject them. Problems are reported before values. */
-bool vxc_config_view(int argc, char **argv, const struct vxc_config_viewer *viewer);
+bool vxc_config_inspect(int argc, char **argv, const struct vxc_config_inspect_callbacks *viewer);
 
 /* One row of the option table. */
 struct vxc_config_description {

@@ -50,7 +50,7 @@ static void record_repaired_copy(struct vxc_node *n, const char *directory)
 
 void vxc_node_record_log_repairs(struct vxc_node *n)
 {
-    const char *corruption = n->log != NULL ? vxc_log_trailing_corruption(n->log) : NULL;
+    const char *corruption = n->log != NULL ? vxc_log_corruption_below_base(n->log) : NULL;
 
     if (corruption != NULL) {
         vxc_logger_event(&n->logger, VXC_LOGGED_RETAINED_LOG_DROPPED, "why=\"%s\"", corruption);

@@ -19,13 +19,14 @@ enum {
 };
 
 /* The size is not known in advance, so the last TAIL_BYTES received are held back from the hash. */
-struct hash {
+struct stream_hash {
     EVP_MD_CTX *context;
     uint8_t tail[TAIL_BYTES];
     size_t tail_size;
 };
 
-static int hash(struct hash *h, const uint8_t *bytes, size_t size, struct vxc_error *err)
+static int update_hash(struct stream_hash *h, const uint8_t *bytes, size_t size,
+                       struct vxc_error *err)
 {
     const size_t hashed =
         h->tail_size + size - (size_t)vxc_min_u64(h->tail_size + size, TAIL_BYTES);
@@ -43,7 +44,8 @@ static int hash(struct hash *h, const uint8_t *bytes, size_t size, struct vxc_er
     return 0;
 }
 
-static int check_hash(const struct vxc_download *d, const struct hash *h, struct vxc_error *err)
+static int check_hash(const struct vxc_snapshot_download *d, const struct stream_hash *h,
+                      struct vxc_error *err)
 {
     uint8_t sha256[VXC_SNAPSHOT_SHA256_SIZE];
 
@@ -59,7 +61,7 @@ static int check_hash(const struct vxc_download *d, const struct hash *h, struct
     return 0;
 }
 
-static int request_status(struct vxc_download *d, const struct vxc_request *request,
+static int request_status(struct vxc_snapshot_download *d, const struct vxc_request *request,
                           struct vxc_error *err)
 {
     struct vxc_snapshot_record record;
@@ -82,7 +84,7 @@ static int request_status(struct vxc_download *d, const struct vxc_request *requ
     return 0;
 }
 
-int vxc_download_poll(struct vxc_download *d, struct vxc_error *err)
+int vxc_snapshot_download_poll_status(struct vxc_snapshot_download *d, struct vxc_error *err)
 {
     struct vxc_request request = vxc_request(VXC_CALL_SNAPSHOT_GET);
 
@@ -91,7 +93,8 @@ int vxc_download_poll(struct vxc_download *d, struct vxc_error *err)
 }
 
 /* Reads what the node has reported as written. */
-static int read_backlog(struct vxc_download *d, struct hash *h, struct vxc_error *err)
+static int read_available_bytes(struct vxc_snapshot_download *d, struct stream_hash *h,
+                                struct vxc_error *err)
 {
     const uint64_t end = d->snapshot.file_bytes;
     const uint32_t size_max = end - d->offset > BACKLOG_BYTES ? LARGE_READ_BYTES : SMALL_READ_BYTES;
@@ -110,7 +113,7 @@ static int read_backlog(struct vxc_download *d, struct hash *h, struct vxc_error
                                "the node sent %zu bytes of the snapshot instead of %" PRIu32,
                                bytes.size, request.limit_bytes);
         }
-        rv = rv != 0 ? rv : hash(h, bytes.data, bytes.size, err);
+        rv = rv != 0 ? rv : update_hash(h, bytes.data, bytes.size, err);
         rv = rv != 0 ? rv : d->put(d->data, bytes.data, bytes.size, err);
         d->offset += rv == 0 ? bytes.size : 0;
         rv = rv != 0 ? rv : d->pause(d->data, 0, err);
@@ -118,11 +121,11 @@ static int read_backlog(struct vxc_download *d, struct hash *h, struct vxc_error
     return rv;
 }
 
-int vxc_download_run(struct vxc_download *d, enum vxc_snapshot_codec compression,
-                     struct vxc_error *err)
+int vxc_snapshot_download_run(struct vxc_snapshot_download *d, enum vxc_snapshot_codec compression,
+                              struct vxc_error *err)
 {
     struct vxc_request request = vxc_request(VXC_CALL_SNAPSHOT_BEGIN);
-    struct hash h = {.context = EVP_MD_CTX_new()};
+    struct stream_hash h = {.context = EVP_MD_CTX_new()};
     int rv;
 
     d->offset = 0;
@@ -132,9 +135,9 @@ int vxc_download_run(struct vxc_download *d, enum vxc_snapshot_codec compression
              ? vxc_error_set(err, VXC_ENOMEM, "out of memory")
              : request_status(d, &request, err);
     while (rv == 0 && (!d->snapshot.ready || d->offset < d->snapshot.file_bytes)) {
-        rv = d->offset < d->snapshot.file_bytes ? read_backlog(d, &h, err)
+        rv = d->offset < d->snapshot.file_bytes ? read_available_bytes(d, &h, err)
                                                 : d->pause(d->data, POLL_MS, err);
-        rv = rv != 0 || d->snapshot.ready ? rv : vxc_download_poll(d, err);
+        rv = rv != 0 || d->snapshot.ready ? rv : vxc_snapshot_download_poll_status(d, err);
     }
     rv = rv != 0 ? rv : check_hash(d, &h, err);
     EVP_MD_CTX_free(h.context);

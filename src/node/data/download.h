@@ -8,7 +8,7 @@
 #include "vxc/client.h"
 
 /* An error from a callback aborts the download. */
-struct vxc_download {
+struct vxc_snapshot_download {
     void *data;
     /* Sends a request and waits for its value, which is borrowed until the next call for the same
      * operation. */
@@ -26,9 +26,10 @@ struct vxc_download {
 
 /* Downloads one snapshot; may be called again for another. VXC_ECORRUPT: the received bytes do not
  * match the node's SHA-256. */
-int vxc_download_run(struct vxc_download *download, enum vxc_snapshot_codec compression,
-                     struct vxc_error *err);
+int vxc_snapshot_download_run(struct vxc_snapshot_download *download,
+                              enum vxc_snapshot_codec compression, struct vxc_error *err);
 /* Updates `snapshot`. A blocking `put` must call this regularly, or the node drops the snapshot. */
-int vxc_download_poll(struct vxc_download *download, struct vxc_error *err);
+int vxc_snapshot_download_poll_status(struct vxc_snapshot_download *download,
+                                      struct vxc_error *err);
 
 #endif

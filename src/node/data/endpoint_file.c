@@ -18,7 +18,7 @@ int vxc_node_write_endpoint(struct vxc_node *n, struct vxc_error *err)
     return 0;
 }
 
-uint64_t vxc_node_turn_endpoint(struct vxc_node *n)
+uint64_t vxc_node_maintain_endpoint_file(struct vxc_node *n)
 {
     if (n->endpoint_retry_ms != 0 && vxc_clock_ms(n->clock) >= n->endpoint_retry_ms) {
         const int rv = vxc_identity_write_endpoint(&n->identity, n->address, NULL);

@@ -50,7 +50,7 @@ static int errno_error(struct vxc_error *err, const char *what, const char *path
     return vxc_error_set(err, code, "%s %s: %s%s", what, path, strerror(errno), advice);
 }
 
-int vxc_identity_flush(const struct vxc_identity *identity, struct vxc_error *err)
+int vxc_identity_flush_directory(const struct vxc_identity *identity, struct vxc_error *err)
 {
     int dir = open(identity->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     int rv = 0;
@@ -85,7 +85,7 @@ static int write_atomically(const struct vxc_identity *identity, const char *nam
         (void)unlink(part); /* best effort: the write error is already set */
         return rv;
     }
-    return durable ? vxc_identity_flush(identity, err) : 0;
+    return durable ? vxc_identity_flush_directory(identity, err) : 0;
 }
 
 /* Replaces the content of an existing file without a new block or inode. */
@@ -114,13 +114,13 @@ static int rewrite_file(const struct vxc_identity *identity, const char *name, c
     if (rv != VXC_ENOSPC || size > SECTOR_SIZE || !overwrite_file(path, bytes, size, durable)) {
         return rv;
     }
-    return durable ? vxc_identity_flush(identity, err) : 0;
+    return durable ? vxc_identity_flush_directory(identity, err) : 0;
 }
 
 /* Removes "endpoint" or "clean" by renaming it to "spare", which keeps its block and inode for the
  * next one, even if the disk fills. The two never exist together. Returns whether the file
  * existed. */
-static bool move_to_spare(const struct vxc_identity *identity, const char *name)
+static bool rename_to_spare_file(const struct vxc_identity *identity, const char *name)
 {
     char path[1200];
     char spare[1200];
@@ -130,8 +130,8 @@ static bool move_to_spare(const struct vxc_identity *identity, const char *name)
     return rename(path, spare) == 0 || unlink(path) == 0;
 }
 
-static int write_from_spare(const struct vxc_identity *identity, const char *name, const char *text,
-                            bool durable, struct vxc_error *err)
+static int write_using_spare_file(const struct vxc_identity *identity, const char *name,
+                                  const char *text, bool durable, struct vxc_error *err)
 {
     char path[1200];
     char spare[1200];
@@ -139,14 +139,14 @@ static int write_from_spare(const struct vxc_identity *identity, const char *nam
     vxc_identity_path(identity, name, path);
     vxc_identity_path(identity, "spare", spare);
     if (overwrite_file(spare, text, strlen(text), durable) && rename(spare, path) == 0) {
-        return durable ? vxc_identity_flush(identity, err) : 0;
+        return durable ? vxc_identity_flush_directory(identity, err) : 0;
     }
     (void)unlink(spare); /* missing or unusable */
     return rewrite_file(identity, name, text, strlen(text), durable, err);
 }
 
 /* Call before opening the log and the state, which may preallocate all free space. */
-static void create_spare(const struct vxc_identity *identity)
+static void create_spare_file(const struct vxc_identity *identity)
 {
     char spare[1200];
 
@@ -240,7 +240,7 @@ uint64_t vxc_identity_new_incarnation(void)
 
 /* Increments the start count (`life`) in DIR/node. The node must send nothing before this is
  * durable. */
-static int record_start(struct vxc_identity *identity, struct vxc_error *err)
+static int increment_start_count(struct vxc_identity *identity, struct vxc_error *err)
 {
     uint8_t raw[NODE_FILE_SIZE];
 
@@ -258,7 +258,7 @@ static int record_start(struct vxc_identity *identity, struct vxc_error *err)
 }
 
 /* Whether a log, vote or state exists, in which case a missing DIR/node was lost. */
-static bool holds_data(const struct vxc_identity *identity)
+static bool has_log_vote_or_state(const struct vxc_identity *identity)
 {
     static const char *const names[] = {"log", "vote", "state"};
     char path[1200];
@@ -272,7 +272,7 @@ static bool holds_data(const struct vxc_identity *identity)
     return false;
 }
 
-static bool is_intact(const uint8_t *raw, ssize_t size)
+static bool is_node_file_intact(const uint8_t *raw, ssize_t size)
 {
     return size >= NODE_FILE_SIZE_1 && memcmp(raw, magic, sizeof magic) == 0 &&
            vxc_load_u32(raw + size - 4) == vxc_crc32(0, raw, (size_t)size - 4);
@@ -282,7 +282,7 @@ static bool is_intact(const uint8_t *raw, ssize_t size)
 static int decode_node_file(struct vxc_identity *identity, const char *path, const uint8_t *raw,
                             ssize_t size, struct vxc_error *err)
 {
-    uint32_t format = is_intact(raw, size) ? vxc_load_u32(raw + AT_FORMAT) : 0;
+    uint32_t format = is_node_file_intact(raw, size) ? vxc_load_u32(raw + AT_FORMAT) : 0;
 
     if (format > NODE_FORMAT) {
         return vxc_error_set(err, VXC_EVERSION, "%s was written by a newer version (format %u)",
@@ -339,7 +339,7 @@ static int check_node_file(struct vxc_identity *identity, struct vxc_error *err)
     if (rv != VXC_ENOTFOUND) {
         return rv != 0 ? rv : decode_node_file(identity, path, raw, (ssize_t)size, err);
     }
-    if (holds_data(identity)) {
+    if (has_log_vote_or_state(identity)) {
         return vxc_error_set(err, VXC_ECORRUPT,
                              "%s is missing although a log, vote or state exists, as after an "
                              "interrupted restore: move the contents of the directory away, "
@@ -367,7 +367,7 @@ static bool is_data_directory(const char *directory)
 }
 
 /* Whether a node writes to the subdirectory of this name. "state.*" are replaced states. */
-static bool is_own_subdirectory(const char *name)
+static bool is_node_subdirectory_name(const char *name)
 {
     static const char *const names[] = {"log",      "vote",     "state",      "snapshots",
                                         "incoming", "outgoing", "lost-writes"};
@@ -382,14 +382,14 @@ static bool is_own_subdirectory(const char *name)
 
 /* Whether `path`, which need not exist, is within a node's own subdirectory. If so, `owner` is set
  * to that node's data directory. */
-static bool find_owner(const char *path, char owner[PATH_MAX])
+static bool find_enclosing_data_directory(const char *path, char owner[PATH_MAX])
 {
     if (realpath(path, owner) == NULL) {
         (void)snprintf(owner, PATH_MAX, "%s", path);
     }
     for (char *slash; (slash = strrchr(owner, '/')) != NULL;) {
         *slash = '\0';
-        if (is_own_subdirectory(slash + 1) && is_data_directory(owner)) {
+        if (is_node_subdirectory_name(slash + 1) && is_data_directory(owner)) {
             return true;
         }
     }
@@ -398,7 +398,7 @@ static bool find_owner(const char *path, char owner[PATH_MAX])
 
 /* Refuses to create an empty node where the user expects data, before anything is written. A node
  * that an earlier release created there still opens. */
-static int check_location(const struct vxc_identity *identity, struct vxc_error *err)
+static int check_not_misplaced_directory(const struct vxc_identity *identity, struct vxc_error *err)
 {
     char owner[PATH_MAX];
     char path[1200];
@@ -407,7 +407,7 @@ static int check_location(const struct vxc_identity *identity, struct vxc_error 
     if (access(path, F_OK) == 0) {
         return 0;
     }
-    if (find_owner(identity->path, owner)) {
+    if (find_enclosing_data_directory(identity->path, owner)) {
         return vxc_error_set(err, VXC_EINVAL,
                              "%.200s is part of another data directory: set --data to %.200s",
                              identity->path, owner);
@@ -431,7 +431,7 @@ int vxc_identity_lock(const char *path, struct vxc_identity *identity, struct vx
     memset(identity, 0, sizeof *identity);
     identity->lock_descriptor = -1;
     (void)snprintf(identity->path, sizeof identity->path, "%s", path);
-    rv = check_location(identity, err);
+    rv = check_not_misplaced_directory(identity, err);
     if (rv != 0) {
         return rv;
     }
@@ -448,7 +448,8 @@ int vxc_identity_lock(const char *path, struct vxc_identity *identity, struct vx
     return rv;
 }
 
-int vxc_identity_claim(struct vxc_identity *identity, uint64_t node_id, struct vxc_error *err)
+int vxc_identity_register_start(struct vxc_identity *identity, uint64_t node_id,
+                                struct vxc_error *err)
 {
     const unsigned long long owner = identity->node_id;
     int rv;
@@ -460,12 +461,12 @@ int vxc_identity_claim(struct vxc_identity *identity, uint64_t node_id, struct v
             identity->path, owner, (unsigned long long)node_id, owner);
     } else {
         identity->node_id = node_id;
-        rv = record_start(identity, err);
+        rv = increment_start_count(identity, err);
     }
     if (rv == 0) {
         vxc_identity_remove_endpoint(identity); /* left by a killed process */
-        identity->clean = move_to_spare(identity, "clean");
-        create_spare(identity);
+        identity->clean = rename_to_spare_file(identity, "clean");
+        create_spare_file(identity);
     } else {
         vxc_identity_close(identity, false);
     }
@@ -477,10 +478,10 @@ int vxc_identity_open(const char *path, uint64_t node_id, struct vxc_identity *i
 {
     const int rv = vxc_identity_lock(path, identity, err);
 
-    return rv != 0 ? rv : vxc_identity_claim(identity, node_id, err);
+    return rv != 0 ? rv : vxc_identity_register_start(identity, node_id, err);
 }
 
-bool vxc_identity_is_displaced(const struct vxc_identity *identity)
+bool vxc_identity_was_moved_or_deleted(const struct vxc_identity *identity)
 {
     char path[1200];
     struct stat held;
@@ -501,9 +502,9 @@ void vxc_identity_close(struct vxc_identity *identity, bool clean)
     if (identity->lock_descriptor < 0) {
         return;
     }
-    if (clean && !vxc_identity_is_displaced(identity)) {
+    if (clean && !vxc_identity_was_moved_or_deleted(identity)) {
         /* the file is only informational */
-        (void)write_from_spare(identity, "clean", "clean\n", true, NULL);
+        (void)write_using_spare_file(identity, "clean", "clean\n", true, NULL);
     }
     vxc_fork_safe_unlock(identity->lock_descriptor);
     identity->lock_descriptor = -1;
@@ -518,7 +519,7 @@ int vxc_identity_write_endpoint(const struct vxc_identity *identity, const char 
 
     (void)snprintf(line, sizeof line, "%s\n", endpoint);
     /* not flushed: obsolete after a crash */
-    rv = write_from_spare(identity, "endpoint", line, false, err);
+    rv = write_using_spare_file(identity, "endpoint", line, false, err);
     if (rv == VXC_ENOSPC) {
         /* Put the address into the lock file, which already has a disk block: clients need it to
          * connect and free space. */
@@ -531,8 +532,8 @@ int vxc_identity_write_endpoint(const struct vxc_identity *identity, const char 
 
 void vxc_identity_remove_endpoint(const struct vxc_identity *identity)
 {
-    if (!vxc_identity_is_displaced(identity)) {
-        (void)move_to_spare(identity, "endpoint"); /* it need not exist */
+    if (!vxc_identity_was_moved_or_deleted(identity)) {
+        (void)rename_to_spare_file(identity, "endpoint"); /* it need not exist */
     }
 }
 
@@ -590,7 +591,7 @@ void vxc_identity_read_peers(const struct vxc_identity *identity, char *peers, s
     vxc_identity_read_line(identity, "peers", peers, size);
 }
 
-void vxc_identity_write_alone(const struct vxc_identity *identity, uint64_t founded_s)
+void vxc_identity_write_founded_alone_at(const struct vxc_identity *identity, uint64_t founded_s)
 {
     char path[1200];
     char line[24];
@@ -604,7 +605,7 @@ void vxc_identity_write_alone(const struct vxc_identity *identity, uint64_t foun
     (void)unlink(path); /* it need not exist */
 }
 
-uint64_t vxc_identity_read_alone(const struct vxc_identity *identity)
+uint64_t vxc_identity_read_founded_alone_at(const struct vxc_identity *identity)
 {
     char line[24];
 

@@ -45,7 +45,8 @@ int vxc_identity_open(const char *path, uint64_t node_id, struct vxc_identity *i
 /* vxc_identity_open() in two steps: lock, then register the start. After the first, node_id and
  * incarnation are the directory's, or 0 if it is new; the caller may then set them. */
 int vxc_identity_lock(const char *path, struct vxc_identity *identity, struct vxc_error *err);
-int vxc_identity_claim(struct vxc_identity *identity, uint64_t node_id, struct vxc_error *err);
+int vxc_identity_register_start(struct vxc_identity *identity, uint64_t node_id,
+                                struct vxc_error *err);
 uint64_t vxc_identity_new_incarnation(void);
 /* Releases the lock. `clean`: the node stopped with all data flushed. */
 void vxc_identity_close(struct vxc_identity *identity, bool clean);
@@ -56,7 +57,7 @@ int vxc_identity_write_endpoint(const struct vxc_identity *identity, const char 
 void vxc_identity_remove_endpoint(const struct vxc_identity *identity);
 
 /* Whether the directory was moved or deleted. Its path may then belong to another node. */
-bool vxc_identity_is_displaced(const struct vxc_identity *identity);
+bool vxc_identity_was_moved_or_deleted(const struct vxc_identity *identity);
 
 /* Remembers the port for a member without a configured one, so that its peers find it after a
  * restart. Errors are ignored. */
@@ -69,8 +70,8 @@ void vxc_identity_write_peers(const struct vxc_identity *identity, const char *p
 void vxc_identity_read_peers(const struct vxc_identity *identity, char *peers, size_t size);
 
 /* When the node founded a single-node cluster; 0 = never, or irrelevant now. */
-void vxc_identity_write_alone(const struct vxc_identity *identity, uint64_t founded_s);
-uint64_t vxc_identity_read_alone(const struct vxc_identity *identity);
+void vxc_identity_write_founded_alone_at(const struct vxc_identity *identity, uint64_t founded_s);
+uint64_t vxc_identity_read_founded_alone_at(const struct vxc_identity *identity);
 
 /* One-line files whose loss is harmless: not flushed, errors ignored. "" = there is no line. */
 void vxc_identity_read_line(const struct vxc_identity *identity, const char *name, char *line,
@@ -86,7 +87,7 @@ int vxc_identity_write_file(const struct vxc_identity *identity, const char *nam
                             struct vxc_slice bytes, struct vxc_error *err);
 
 /* Makes the directory entries durable. */
-int vxc_identity_flush(const struct vxc_identity *identity, struct vxc_error *err);
+int vxc_identity_flush_directory(const struct vxc_identity *identity, struct vxc_error *err);
 
 /* Writes DIR/name to `out`. */
 void vxc_identity_path(const struct vxc_identity *identity, const char *name, char out[1200]);

@@ -56,7 +56,7 @@ static int sync_directory(const struct vxc_node *n, const char *name, struct vxc
     return rv;
 }
 
-static void remove_part(const struct vxc_node *n)
+static void remove_partial_directory(const struct vxc_node *n)
 {
     static const char *const names[] = {PART "/log", PART "/state", PART};
     char path[1200];
@@ -84,7 +84,7 @@ static int append_entries(struct vxc_log *from, uint64_t first, struct vxc_log *
         rv = vxc_log_append(to, i, entry.term, entry.type, entry.payload);
         if (rv == 0 && (i == last || vxc_log_memory_bytes(to) >= VXC_ENTRY_SIZE_TARGET)) {
             vxc_log_sync(to);
-            vxc_log_release(to, i);
+            vxc_log_release_payloads(to, i);
             rv = vxc_log_durable_index(to) == i ? 0 : VXC_ENOSPC;
         }
     }
@@ -117,7 +117,7 @@ static int copy_log(struct vxc_node *n, uint64_t first, struct vxc_error *err)
 
 /* Installing a snapshot replaces the file without writing to it, so a hard link preserves the old
  * state. */
-static int link_state(const struct vxc_node *n, struct vxc_error *err)
+static int hard_link_state(const struct vxc_node *n, struct vxc_error *err)
 {
     char from[1200], to[1200];
     int rv = make_directory(n, PART "/state", err);
@@ -137,11 +137,11 @@ static int write_directory(struct vxc_node *n, uint64_t after, const char *name,
     char part[1200], path[1200];
     int rv = make_directory(n, VXC_LOST_WRITES_DIRECTORY, err);
 
-    remove_part(n);
+    remove_partial_directory(n);
     rv = rv != 0 ? rv : make_directory(n, PART, err);
     rv = rv != 0 ? rv : copy_log(n, first > after ? first : after + 1, err);
     if (rv == 0 && first > after + 1 && n->store != NULL) {
-        rv = link_state(n, err);
+        rv = hard_link_state(n, err);
     }
     rv = rv != 0 ? rv : sync_directory(n, PART, err);
     vxc_identity_path(&n->identity, PART, part);
@@ -149,7 +149,7 @@ static int write_directory(struct vxc_node *n, uint64_t after, const char *name,
     if (rv == 0 && rename(part, path) != 0) {
         rv = errno_error(n, "rename", PART, err);
     }
-    remove_part(n);
+    remove_partial_directory(n);
     return rv;
 }
 
@@ -189,7 +189,7 @@ static int save_entries(struct vxc_node *n, uint64_t after, uint64_t epoch, stru
     is_new = access(path, F_OK) != 0;
     rv = is_new ? write_directory(n, after, name, err) : 0;
     rv = rv != 0 ? rv : sync_directory(n, VXC_LOST_WRITES_DIRECTORY, err);
-    rv = rv != 0 ? rv : vxc_identity_flush(&n->identity, err);
+    rv = rv != 0 ? rv : vxc_identity_flush_directory(&n->identity, err);
     if (rv == 0 && is_new) {
         vxc_logger_event(&n->logger, VXC_LOGGED_LOST_WRITES_SAVED,
                          "epoch=%" PRIu64 " after=%" PRIu64 " last_index=%" PRIu64
@@ -203,7 +203,7 @@ static int save_entries(struct vxc_node *n, uint64_t after, uint64_t epoch, stru
     return rv;
 }
 
-int vxc_node_on_discard(void *data, uint64_t index, uint64_t epoch)
+int vxc_node_on_discard_entries(void *data, uint64_t index, uint64_t epoch)
 {
     struct vxc_node *n = data;
     struct vxc_error err = {0};
@@ -218,15 +218,15 @@ int vxc_node_on_discard(void *data, uint64_t index, uint64_t epoch)
 /* Each failover records the index and term of the last entry that it kept. Only a local entry with
  * that term proves that the logs agree up to it, because that term's primary may have overwritten
  * entries of earlier terms. */
-uint64_t vxc_lost_writes_find_fork(const struct vxc_log *log, const struct vxc_fsm *history,
-                                   uint64_t term)
+uint64_t vxc_lost_writes_last_shared_index(const struct vxc_log *log, const struct vxc_fsm *history,
+                                           uint64_t term)
 {
     const uint64_t first = vxc_log_first_index(log);
     uint64_t shared = 0;
 
     for (uint64_t i = first - 1; i <= vxc_log_last_index(log); i++) {
         const uint64_t ours = vxc_log_term(log, i);
-        const struct vxc_failover *next = vxc_fsm_failover_after(history, ours);
+        const struct vxc_failover *next = vxc_fsm_failover_after_term(history, ours);
 
         if (ours == 0) {
             continue;
@@ -265,7 +265,7 @@ int vxc_node_save_lost_writes(struct vxc_node *n, uint64_t term, struct vxc_erro
     }
     rv = rv != 0 ? rv : vxc_fsm_create(table, &fsm, err);
     if (rv == 0) {
-        after = vxc_lost_writes_find_fork(n->log, fsm, term);
+        after = vxc_lost_writes_last_shared_index(n->log, fsm, term);
     }
     vxc_fsm_free(fsm);
     vxc_table_free(table);
@@ -297,7 +297,8 @@ static bool precedes(const struct vxc_lost_writes *a, const struct vxc_lost_writ
     return a->epoch != b->epoch ? a->epoch < b->epoch : strcmp(a->name, b->name) < 0;
 }
 
-int vxc_lost_writes_find(const char *data_dir, struct vxc_lost_writes *found, struct vxc_error *err)
+int vxc_lost_writes_find_next(const char *data_dir, struct vxc_lost_writes *found,
+                              struct vxc_error *err)
 {
     struct vxc_lost_writes next = {.epoch = UINT64_MAX}, candidate;
     const struct dirent *entry;

@@ -58,7 +58,7 @@ static void on_compact(void *data, const struct vxc_store_compaction *progress)
 
 static int open_state(struct vxc_node *n, bool verify, struct vxc_error *err)
 {
-    const struct vxc_capacity disk = vxc_capacity_of(n->identity.path);
+    const struct vxc_capacity disk = vxc_capacity_of_file_system(n->identity.path);
     const struct vxc_store_options options = {.reserve_bytes = vxc_capacity_reserve_bytes(disk),
                                               .first_reserve_bytes = VXC_STATE_RESERVE_FIRST,
                                               .buffer_bytes_max = n->budget.commit,
@@ -81,12 +81,13 @@ static int open_state(struct vxc_node *n, bool verify, struct vxc_error *err)
 
 /* ---- log and vote ---- */
 
-static bool on_pending_write(void *data, const char *name, bool report)
+static bool on_wait_for_earlier_process(void *data, const char *name, bool report)
 {
     struct vxc_node *n = data;
 
     if (report) {
-        vxc_probe_set_wait(&n->probe, "an earlier process to finish writing log/", name);
+        vxc_status_probe_set_startup_wait(&n->probe, "an earlier process to finish writing log/",
+                                          name);
         vxc_logger_event(&n->logger, VXC_LOGGED_LOG_WRITE_AWAITED,
                          "file=\"%s/log/%s\" why=\"an earlier process can still write to it\"",
                          n->identity.path, name);
@@ -99,7 +100,7 @@ int vxc_node_await_pending_writes(struct vxc_node *n, struct vxc_error *err)
     char path[1200];
 
     vxc_identity_path(&n->identity, "log", path);
-    return vxc_log_await_pending(path, err, n, on_pending_write);
+    return vxc_log_await_writes_of_dead_process(path, err, n, on_wait_for_earlier_process);
 }
 
 int vxc_node_open_log(struct vxc_node *n, struct vxc_error *err)
@@ -132,7 +133,7 @@ int vxc_node_open_log(struct vxc_node *n, struct vxc_error *err)
 
 /* A long replay reads most rows in random order, so a state that fits in memory is read
  * sequentially first. */
-static void preload(struct vxc_node *n)
+static void preload_rows_before_replay(struct vxc_node *n)
 {
     const uint64_t applied_index = vxc_store_meta(n->store)->applied_index;
     struct vxc_store_stats stats;
@@ -157,12 +158,12 @@ int vxc_node_open_storage(struct vxc_node *n, bool verify, struct vxc_error *err
         rv = vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
     if (rv == 0) {
-        preload(n);
+        preload_rows_before_replay(n);
         rv = vxc_fsm_create(n->table, &n->fsm, err);
     }
     if (rv == 0) {
         vxc_history_set_limit(n->fsm, n->budget.history);
-        rv = vxc_stored_read(n->log, n->vote, n->fsm, &n->founding.stored, err);
+        rv = vxc_storage_summary_read(n->log, n->vote, n->fsm, &n->founding.stored, err);
     }
     return rv;
 }
@@ -192,6 +193,6 @@ int vxc_node_open_snapshots(struct vxc_node *n, struct vxc_error *err)
 
     vxc_identity_path(&n->identity, "snapshots", path);
     options.directory = path;
-    options.origin = vxc_snapshot_origin(n->identity.incarnation);
+    options.origin = vxc_snapshot_origin_from_incarnation(n->identity.incarnation);
     return vxc_snapshot_jobs_create(&options, &n->snapshots, err);
 }

@@ -28,9 +28,9 @@
 #define CLUSTER_ID_PREFIX "vxc restored cluster 2\n"
 
 /* Inputs and results of one restore. */
-struct restore {
+struct restore_context {
     uint64_t node_id;
-    struct vxc_cluster_spec spec; /* sorted by id; count 0 = a single node */
+    struct vxc_cluster_address_list spec; /* sorted by id; count 0 = a single node */
     struct vxc_member_view members[VXC_CONFIGURATION_MEMBERS_MAX];
     uint64_t former_voters[VXC_CONFIGURATION_MEMBERS_MAX];
     struct vxc_buffer configuration;
@@ -58,7 +58,7 @@ static int compare_ids(const void *a, const void *b)
 }
 
 /* Sorts and lowercases the list, so that all nodes hash the same text. */
-static void make_canonical(struct vxc_cluster_spec *spec)
+static void normalize_member_list(struct vxc_cluster_address_list *spec)
 {
     qsort(spec->members, spec->count, sizeof spec->members[0], compare_ids);
     for (uint32_t i = 0; i < spec->count; i++) {
@@ -68,7 +68,8 @@ static void make_canonical(struct vxc_cluster_spec *spec)
     }
 }
 
-static int read_spec(struct restore *restore, const char *initial_cluster, struct vxc_error *err)
+static int parse_initial_cluster(struct restore_context *restore, const char *initial_cluster,
+                                 struct vxc_error *err)
 {
     bool found = false;
     int rv;
@@ -81,7 +82,7 @@ static int read_spec(struct restore *restore, const char *initial_cluster, struc
         (void)vxc_error_prefix(err, "initial cluster");
         return rv;
     }
-    make_canonical(&restore->spec);
+    normalize_member_list(&restore->spec);
     for (uint32_t i = 0; i < restore->spec.count; i++) {
         const struct vxc_cluster_address *member = &restore->spec.members[i];
 
@@ -95,7 +96,7 @@ static int read_spec(struct restore *restore, const char *initial_cluster, struc
                                  restore->node_id);
 }
 
-static int encode_configuration(struct restore *restore, struct vxc_error *err)
+static int encode_configuration(struct restore_context *restore, struct vxc_error *err)
 {
     struct vxc_configuration configuration = {.count = 1};
 
@@ -123,8 +124,8 @@ static void choose_random_cluster_id(struct vxc_fsm_restore_options *options)
 
 /* The cluster id is a prefix of the SHA-256 of CLUSTER_ID_PREFIX, the file's SHA-256 and the member
  * list. */
-static int derive_cluster_id(struct restore *restore, const struct vxc_snapshot_metadata *info,
-                             struct vxc_error *err)
+static int derive_cluster_id(struct restore_context *restore,
+                             const struct vxc_snapshot_metadata *info, struct vxc_error *err)
 {
     struct vxc_fsm_restore_options *options = &restore->options;
     struct vxc_buffer text = {0};
@@ -148,7 +149,7 @@ static int derive_cluster_id(struct restore *restore, const struct vxc_snapshot_
 }
 
 /* Before state format 5, only the configuration records which sites voted. */
-static void find_former_voters(struct restore *restore, struct vxc_store *store)
+static void find_former_voters(struct restore_context *restore, struct vxc_store *store)
 {
     struct vxc_configuration former;
 
@@ -163,10 +164,11 @@ static void find_former_voters(struct restore *restore, struct vxc_store *store)
     }
 }
 
-static int edit_state(void *data, struct vxc_store *store, const struct vxc_snapshot_metadata *info,
-                      struct vxc_error *err)
+static int rewrite_state_for_new_cluster(void *data, struct vxc_store *store,
+                                         const struct vxc_snapshot_metadata *info,
+                                         struct vxc_error *err)
 {
-    struct restore *restore = data;
+    struct restore_context *restore = data;
     int rv = 0;
 
     restore->options.configuration = vxc_buffer_slice(&restore->configuration);
@@ -186,7 +188,7 @@ static int edit_state(void *data, struct vxc_store *store, const struct vxc_snap
 
 /* Encodes the bootstrap entry with a placeholder for the fencing token, which precedes the cluster
  * id. */
-static int encode_entry(struct restore *restore, uint64_t stamp_ms, struct vxc_error *err)
+static int encode_entry(struct restore_context *restore, uint64_t stamp_ms, struct vxc_error *err)
 {
     const struct vxc_command command = {
         .op = VXC_OP_BOOTSTRAP,
@@ -212,7 +214,7 @@ static int encode_entry(struct restore *restore, uint64_t stamp_ms, struct vxc_e
 static int make_restore_entry(void *data, const struct vxc_log_base *base,
                               struct vxc_restore_entry **restore_entry, struct vxc_error *err)
 {
-    struct restore *restore = data;
+    struct restore_context *restore = data;
     const uint32_t count = restore->spec.count;
     uint32_t rank = 0;
 
@@ -229,7 +231,7 @@ static int make_restore_entry(void *data, const struct vxc_log_base *base,
 
 static int write_identity(void *data, const char *directory, struct vxc_error *err)
 {
-    const struct restore *restore = data;
+    const struct restore_context *restore = data;
     struct vxc_identity identity;
     int rv = vxc_identity_open(directory, restore->node_id, &identity, err);
 
@@ -248,7 +250,7 @@ static bool on_progress(void *data, enum vxc_snapshot_step step, uint64_t done, 
     return options->on_progress(options->data_of_progress, (int)step, done, total);
 }
 
-static void fill_report(const struct restore *restore, struct vxc_restore_report *report)
+static void fill_report(const struct restore_context *restore, struct vxc_restore_report *report)
 {
     const struct vxc_fsm_restore_report *r = &restore->report;
 
@@ -272,8 +274,8 @@ int vxc_restore_preview(const struct vxc_restore_options *options,
                         const struct vxc_snapshot_metadata *info,
                         uint8_t cluster_id[VXC_SNAPSHOT_CLUSTER_ID_SIZE], struct vxc_error *err)
 {
-    struct restore restore = {.node_id = options->node_id};
-    int rv = read_spec(&restore, options->initial_cluster, err);
+    struct restore_context restore = {.node_id = options->node_id};
+    int rv = parse_initial_cluster(&restore, options->initial_cluster, err);
 
     if (rv == 0 && restore.spec.count > 1) {
         rv = derive_cluster_id(&restore, info, err);
@@ -287,9 +289,9 @@ int vxc_restore_run(const struct vxc_restore_options *options, struct vxc_snapsh
                     struct vxc_error *err)
 {
     struct vxc_restore_options o = vxc_restore_options();
-    struct restore restore = {.node_id = 0};
-    const struct vxc_snapshot_restore_hooks hooks = {&restore, edit_state, write_identity,
-                                                     make_restore_entry};
+    struct restore_context restore = {.node_id = 0};
+    const struct vxc_snapshot_restore_hooks hooks = {&restore, rewrite_state_for_new_cluster,
+                                                     write_identity, make_restore_entry};
     const struct vxc_snapshot_progress progress = {.data = &o, .on_progress = on_progress};
     struct vxc_snapshot_reader file = {.fd = -1};
     int rv;
@@ -306,7 +308,7 @@ int vxc_restore_run(const struct vxc_restore_options *options, struct vxc_snapsh
                              "%" PRIu32,
                              UINT32_MAX);
     }
-    rv = read_spec(&restore, o.initial_cluster, err);
+    rv = parse_initial_cluster(&restore, o.initial_cluster, err);
     rv = rv != 0 ? rv : encode_configuration(&restore, err);
     if (rv == 0 && reader == NULL) {
         reader = &file;

@@ -3,7 +3,7 @@
 #include "fsm/format.h"
 #include "node/node_internal.h"
 
-unsigned vxc_node_held_format(const struct vxc_node *n)
+unsigned vxc_node_state_format_limit(const struct vxc_node *n)
 {
     return n->options.state_format < VXC_FORMAT_LATEST ? (unsigned)n->options.state_format : 0;
 }
@@ -17,13 +17,13 @@ static bool has_initial_state(const struct vxc_node *n)
 
 /* Whether some member is known to support only format 1, so that the cluster stays at that
  * format. */
-static bool is_held_at_format_1(const struct vxc_node *n)
+static bool has_member_limited_to_format_1(const struct vxc_node *n)
 {
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
     const uint32_t count = n->cluster != NULL ? vxc_replica_members(n->replica, members) : 0;
 
     for (uint32_t i = 0; i < count; i++) {
-        const uint8_t version = vxc_cluster_version_of(n->cluster, members[i].id);
+        const uint8_t version = vxc_cluster_member_protocol_version(n->cluster, members[i].id);
 
         if (version != 0 && version <= vxc_format_peer_version(VXC_FORMAT_LISTS)) {
             return true;
@@ -34,7 +34,7 @@ static bool is_held_at_format_1(const struct vxc_node *n)
 
 int vxc_node_check_format(struct vxc_node *n, struct vxc_error *err)
 {
-    const unsigned held = vxc_node_held_format(n);
+    const unsigned held = vxc_node_state_format_limit(n);
 
     n->logged_format = n->fsm != NULL ? vxc_fsm_format(n->fsm) : VXC_FORMAT_LISTS;
     n->awaits_first_format = has_initial_state(n);
@@ -53,13 +53,13 @@ int vxc_node_check_format(struct vxc_node *n, struct vxc_error *err)
     return 0;
 }
 
-void vxc_node_log_format(struct vxc_node *n)
+void vxc_node_log_format_migration(struct vxc_node *n)
 {
     const unsigned format = vxc_fsm_format(n->fsm);
-    const unsigned held = vxc_node_held_format(n);
+    const unsigned held = vxc_node_state_format_limit(n);
 
     if (format <= n->logged_format) {
-        n->awaits_first_format = n->awaits_first_format && !is_held_at_format_1(n);
+        n->awaits_first_format = n->awaits_first_format && !has_member_limited_to_format_1(n);
         return;
     }
     if (!n->awaits_first_format) {

@@ -14,7 +14,7 @@
 struct vxc_node;
 
 /* The highest state format that the state-format option permits; 0 if it permits the latest one. */
-unsigned vxc_node_held_format(const struct vxc_node *node);
+unsigned vxc_node_state_format_limit(const struct vxc_node *node);
 
 /* Call once at startup, after the state is opened and before the Raft log is replayed. VXC_EINVAL
  * if the data is already newer than the option permits. */
@@ -22,6 +22,6 @@ int vxc_node_check_format(struct vxc_node *node, struct vxc_error *err);
 
 /* Called in each turn: logs a migration once it is applied or has arrived in a snapshot. The first
  * format that a new state reaches is not logged. */
-void vxc_node_log_format(struct vxc_node *node);
+void vxc_node_log_format_migration(struct vxc_node *node);
 
 #endif

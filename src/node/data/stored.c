@@ -2,8 +2,9 @@
 
 #include <inttypes.h>
 
-int vxc_stored_members(struct vxc_log *log, uint64_t last, struct vxc_configuration *members,
-                       uint64_t *index, struct vxc_error *err)
+int vxc_storage_summary_read_members(struct vxc_log *log, uint64_t last,
+                                     struct vxc_configuration *members, uint64_t *index,
+                                     struct vxc_error *err)
 {
     const struct vxc_log_base *base = vxc_log_base(log);
     struct vxc_log_entry entry = {.payload = base->configuration};
@@ -27,8 +28,9 @@ int vxc_stored_members(struct vxc_log *log, uint64_t last, struct vxc_configurat
     return rv;
 }
 
-int vxc_stored_read(struct vxc_log *log, const struct vxc_vote_file *vote,
-                    const struct vxc_fsm *fsm, struct vxc_stored *stored, struct vxc_error *err)
+int vxc_storage_summary_read(struct vxc_log *log, const struct vxc_vote_file *vote,
+                             const struct vxc_fsm *fsm, struct vxc_storage_summary *stored,
+                             struct vxc_error *err)
 {
     uint64_t low;
     uint64_t high;
@@ -44,6 +46,6 @@ int vxc_stored_read(struct vxc_log *log, const struct vxc_vote_file *vote,
     stored->first_index = vxc_log_first_index(log);
     stored->last_index = vxc_log_last_index(log);
     stored->is_empty = stored->last_index == 0 && (fsm == NULL || vxc_fsm_applied_index(fsm) == 0);
-    return vxc_stored_members(log, stored->last_index, &stored->members, &stored->members_index,
-                              err);
+    return vxc_storage_summary_read_members(log, stored->last_index, &stored->members,
+                                            &stored->members_index, err);
 }

@@ -8,13 +8,14 @@
 #include <errno.h>
 #include <sys/stat.h>
 
-static bool is_disposable(const struct vxc_founding *f, const struct vxc_command *command)
+static bool is_command_disposable(const struct vxc_founding_inputs *f,
+                                  const struct vxc_command *command)
 {
     uint8_t pinned[VXC_CLUSTER_ID_SIZE];
 
     switch (command->op) {
     case VXC_OP_BOOTSTRAP: /* its value is the cluster id */
-        return !vxc_founding_pinned_id(f, pinned) ||
+        return !vxc_founding_configured_cluster_id(f, pinned) ||
                !vxc_slice_equal(command->value, vxc_slice(pinned, sizeof pinned));
     case VXC_OP_UPGRADE: /* the node's own records */
     case VXC_OP_CHECKPOINT:
@@ -34,7 +35,8 @@ static bool is_disposable(const struct vxc_founding *f, const struct vxc_command
     }
 }
 
-static bool is_entry_disposable(const struct vxc_founding *f, const struct vxc_log_entry *entry)
+static bool is_entry_disposable(const struct vxc_founding_inputs *f,
+                                const struct vxc_log_entry *entry)
 {
     struct vxc_configuration members;
     struct vxc_entry_head head;
@@ -54,7 +56,7 @@ static bool is_entry_disposable(const struct vxc_founding *f, const struct vxc_l
         struct vxc_slice bytes;
 
         if (vxc_entry_next(&rest, &bytes) != 0 || vxc_command_decode(bytes, &command) != 0 ||
-            !is_disposable(f, &command)) {
+            !is_command_disposable(f, &command)) {
             return false;
         }
     }
@@ -62,7 +64,7 @@ static bool is_entry_disposable(const struct vxc_founding *f, const struct vxc_l
 }
 
 /* Returns the last index if the log is complete and contains no client write; otherwise 0. */
-static uint64_t scan_log(const struct vxc_node *n, const char *path)
+static uint64_t last_index_if_no_client_writes(const struct vxc_node *n, const char *path)
 {
     const struct vxc_log_options options = {.node_id = n->identity.node_id, .read_only = true};
     struct vxc_log_entry entry;
@@ -91,7 +93,8 @@ static bool is_absent(const char *path)
     return lstat(path, &status) != 0 && errno == ENOENT;
 }
 
-/* The state, and perhaps the log, are absent after an interrupted vxc_node_discard_cluster(). */
+/* The state, and perhaps the log, are absent after an interrupted
+ * vxc_node_discard_unused_cluster(). */
 bool vxc_node_is_unused(const struct vxc_node *n)
 {
     struct vxc_verify_report report;
@@ -102,9 +105,9 @@ bool vxc_node_is_unused(const struct vxc_node *n)
     vxc_identity_path(&n->identity, "state", state);
     vxc_identity_path(&n->identity, "log", log);
     if (is_absent(state)) {
-        return is_absent(log) || scan_log(n, log) != 0;
+        return is_absent(log) || last_index_if_no_client_writes(n, log) != 0;
     }
-    const uint64_t last = scan_log(n, log);
+    const uint64_t last = last_index_if_no_client_writes(n, log);
 
     return last != 0 && vxc_verify_state(state, &report, &ignored) == 0 &&
            report.applied_index <= last;

@@ -45,7 +45,7 @@ bool vxc_finding_format(char *text, size_t size, const char *format, ...)
     return true;
 }
 
-static bool evaluate(const struct vxc_rule *rule, const struct vxc_subject *subject,
+static bool evaluate(const struct vxc_rule *rule, const struct vxc_rule_input *subject,
                      struct vxc_finding *f)
 {
     *f = (struct vxc_finding){.rule = rule, .severity = rule->severity, .advice = rule->advice};
@@ -54,19 +54,20 @@ static bool evaluate(const struct vxc_rule *rule, const struct vxc_subject *subj
     return rule->holds(subject, f);
 }
 
-static bool is_same(const struct vxc_finding *a, const struct vxc_finding *b)
+static bool is_same_finding(const struct vxc_finding *a, const struct vxc_finding *b)
 {
     return a->rule == b->rule && a->severity == b->severity && a->advice == b->advice &&
            strcmp(a->cause, b->cause) == 0;
 }
 
 /* Returns the finding's slot in the list, or NULL if the list is full of more severe ones. */
-static struct vxc_finding *insert(struct vxc_diagnosis *d, const struct vxc_finding *f)
+static struct vxc_finding *insert_finding_by_severity(struct vxc_diagnosis *d,
+                                                      const struct vxc_finding *f)
 {
     size_t at = 0;
 
     for (; at < d->count && d->findings[at].severity >= f->severity; at++) {
-        if (is_same(&d->findings[at], f)) {
+        if (is_same_finding(&d->findings[at], f)) {
             return &d->findings[at];
         }
     }
@@ -80,7 +81,7 @@ static struct vxc_finding *insert(struct vxc_diagnosis *d, const struct vxc_find
 }
 
 /* Separately restored nodes can have the same id, which is listed once. */
-static void add_member(struct vxc_finding *f, const struct vxc_observation *node)
+static void add_member_to_finding(struct vxc_finding *f, const struct vxc_polled_node *node)
 {
     const size_t used = strlen(f->members);
 
@@ -102,7 +103,8 @@ static void add_problem(char problems[VXC_PROBLEM_SIZE], const char *words)
     }
 }
 
-static void apply_rule(struct vxc_diagnosis *d, const struct vxc_rule *rule, struct vxc_subject s)
+static void apply_rule(struct vxc_diagnosis *d, const struct vxc_rule *rule,
+                       struct vxc_rule_input s)
 {
     struct vxc_finding f, *listed;
 
@@ -114,12 +116,12 @@ static void apply_rule(struct vxc_diagnosis *d, const struct vxc_rule *rule, str
     if ((rule->flags & VXC_RULE_ON_PRIMARY) != 0 && !s.status->is_primary) {
         f.severity = VXC_WARNING;
     }
-    listed = insert(d, &f);
+    listed = insert_finding_by_severity(d, &f);
     if (s.node != NULL) {
         add_problem(d->problems[s.node - d->nodes], f.problem[0] != '\0' ? f.problem : f.title);
     }
     if (s.node != NULL && listed != NULL) {
-        add_member(listed, s.node);
+        add_member_to_finding(listed, s.node);
     }
 }
 
@@ -135,7 +137,7 @@ const struct vxc_finding *vxc_diagnosis_find(const struct vxc_diagnosis *d, cons
 
 /* ---- facts that several rules use ---- */
 
-static const struct vxc_observation *find_node(const struct vxc_diagnosis *d, uint64_t id)
+static const struct vxc_polled_node *find_node(const struct vxc_diagnosis *d, uint64_t id)
 {
     for (size_t i = 0; i < d->node_count; i++) {
         if (d->nodes[i].id == id) {
@@ -148,10 +150,10 @@ static const struct vxc_observation *find_node(const struct vxc_diagnosis *d, ui
 /* Every member responds to the primary, so the primary's view decides. Followers see only
  * connections, which stay open when a member hangs. Without a primary, a failed poll therefore
  * counts too, unless the polling process has no route to the members. */
-bool vxc_diagnosis_is_lost(const struct vxc_diagnosis *d, uint64_t id)
+bool vxc_diagnosis_cluster_lost_member(const struct vxc_diagnosis *d, uint64_t id)
 {
     const struct vxc_status_member *member = vxc_status_member(d->topology.source, id);
-    const struct vxc_observation *node = find_node(d, id);
+    const struct vxc_polled_node *node = find_node(d, id);
 
     if (member == NULL || (member->is_silent && d->topology.source->is_primary)) {
         return member != NULL;
@@ -160,17 +162,19 @@ bool vxc_diagnosis_is_lost(const struct vxc_diagnosis *d, uint64_t id)
            (member->is_unreachable || (!d->has_primary && d->is_direct));
 }
 
-bool vxc_diagnosis_is_not_polled(const struct vxc_diagnosis *d, const struct vxc_observation *node)
+bool vxc_diagnosis_only_poller_lost_member(const struct vxc_diagnosis *d,
+                                           const struct vxc_polled_node *node)
 {
     return node->status == NULL && vxc_status_member(d->topology.source, node->id) != NULL &&
-           !vxc_diagnosis_is_lost(d, node->id);
+           !vxc_diagnosis_cluster_lost_member(d, node->id);
 }
 
 /* A follower forgets a silent primary after an election timeout, so its report is recent. */
-static bool follows_unpolled_primary(const struct vxc_diagnosis *d, const struct vxc_status *status)
+static bool follows_primary_that_poll_missed(const struct vxc_diagnosis *d,
+                                             const struct vxc_status *status)
 {
     const struct vxc_status_member *primary = vxc_status_member(status, status->primary_id);
-    const struct vxc_observation *node = find_node(d, status->primary_id);
+    const struct vxc_polled_node *node = find_node(d, status->primary_id);
 
     return primary != NULL && !primary->is_unreachable && (node == NULL || node->status == NULL);
 }
@@ -181,12 +185,12 @@ static bool has_primary(const struct vxc_diagnosis *d)
 {
     size_t witnesses = 0;
 
-    for (const struct vxc_observation *n = d->nodes; n < d->nodes + d->node_count; n++) {
+    for (const struct vxc_polled_node *n = d->nodes; n < d->nodes + d->node_count; n++) {
         if (n->status == NULL || n->status->epoch != d->topology.epoch) {
             continue;
         }
         if (n->status->is_primary || (n->is_local && n->status->primary_id != 0) ||
-            follows_unpolled_primary(d, n->status)) {
+            follows_primary_that_poll_missed(d, n->status)) {
             return true;
         }
         witnesses += n->status->primary_id != 0;
@@ -194,21 +198,21 @@ static bool has_primary(const struct vxc_diagnosis *d)
     return 2 * witnesses > d->topology.voters;
 }
 
-static void gather_facts(struct vxc_diagnosis *d)
+static void derive_cluster_facts(struct vxc_diagnosis *d)
 {
-    vxc_topology_observe(d->nodes, d->node_count, &d->topology);
+    vxc_topology_build_from_statuses(d->nodes, d->node_count, &d->topology);
     d->has_primary = has_primary(d);
     d->is_direct = false;
-    for (const struct vxc_observation *n = d->nodes; n < d->nodes + d->node_count; n++) {
+    for (const struct vxc_polled_node *n = d->nodes; n < d->nodes + d->node_count; n++) {
         d->is_direct = d->is_direct || (n->status != NULL && !n->is_indirect);
     }
     d->lost = d->lost_voters = 0;
     for (size_t i = 0; i < d->topology.members; i++) {
         const struct vxc_status_member *m = &d->topology.source->members[i];
-        const bool is_lost = vxc_diagnosis_is_lost(d, m->id);
+        const bool is_lost = vxc_diagnosis_cluster_lost_member(d, m->id);
 
         if (find_node(d, m->id) == NULL && d->node_count < VXC_DIAGNOSIS_NODES_MAX) {
-            d->nodes[d->node_count++] = (struct vxc_observation){.id = m->id};
+            d->nodes[d->node_count++] = (struct vxc_polled_node){.id = m->id};
         }
         d->lost += is_lost;
         d->lost_voters += is_lost && m->is_voter;
@@ -221,14 +225,14 @@ static void apply_to_tenant_limits(struct vxc_diagnosis *d, const struct vxc_rul
                                    const struct vxc_status *status)
 {
     for (size_t i = 0; i < status->limit_count; i++) {
-        apply_rule(d, rule, (struct vxc_subject){.status = status, .usage = &status->limits[i]});
+        apply_rule(d, rule, (struct vxc_rule_input){.status = status, .usage = &status->limits[i]});
     }
 }
 
 static void apply_to_node(struct vxc_diagnosis *d, const struct vxc_rule *rule,
-                          const struct vxc_observation *node)
+                          const struct vxc_polled_node *node)
 {
-    struct vxc_subject s = {.node = node, .status = node->status};
+    struct vxc_rule_input s = {.node = node, .status = node->status};
 
     if (rule->scope == VXC_PER_MEMBER) {
         s.status = d->topology.source;
@@ -253,7 +257,7 @@ void vxc_diagnose(struct vxc_diagnosis *d)
     const struct vxc_rule *rule;
     struct vxc_status empty;
 
-    gather_facts(d);
+    derive_cluster_facts(d);
     vxc_status_parse((struct vxc_slice){0}, &empty);
     const struct vxc_status *source = d->topology.source != NULL ? d->topology.source : &empty;
 
@@ -265,10 +269,10 @@ void vxc_diagnose(struct vxc_diagnosis *d)
         }
         for (size_t i = 0; rule->scope == VXC_PER_SITE && i < d->topology.count; i++) {
             apply_rule(d, rule,
-                       (struct vxc_subject){.status = source, .site = &d->topology.sites[i]});
+                       (struct vxc_rule_input){.status = source, .site = &d->topology.sites[i]});
         }
         if (rule->scope == VXC_PER_CLUSTER) {
-            apply_rule(d, rule, (struct vxc_subject){.status = source});
+            apply_rule(d, rule, (struct vxc_rule_input){.status = source});
         } else if (rule->scope == VXC_PER_TENANT_LIMIT) {
             apply_to_tenant_limits(d, rule, source);
         }
@@ -283,7 +287,7 @@ void vxc_diagnose(struct vxc_diagnosis *d)
 bool vxc_diagnose_readiness(const struct vxc_status *status, int64_t now_ms, const char *check,
                             struct vxc_finding *finding)
 {
-    const struct vxc_subject subject = {.status = status, .now_ms = now_ms};
+    const struct vxc_rule_input subject = {.status = status, .now_ms = now_ms};
     const struct vxc_rule *rule;
 
     for (size_t r = 0; (rule = vxc_rule_at(r)) != NULL; r++) {

@@ -51,7 +51,7 @@ enum {
 #define VXC_ADVICE_RENEW                                                                           \
     "renew it on the host that has ca.key, and deploy the new files; no restart is needed"
 
-struct vxc_subject;
+struct vxc_rule_input;
 struct vxc_finding;
 
 struct vxc_rule {
@@ -63,7 +63,7 @@ struct vxc_rule {
     unsigned flags;
     /* Returns whether the condition holds, and if so writes the cause. It may also replace the
      * strings that the finding copies from the remaining fields. */
-    bool (*holds)(const struct vxc_subject *subject, struct vxc_finding *finding);
+    bool (*holds)(const struct vxc_rule_input *subject, struct vxc_finding *finding);
     const char *title;
     const char *advice; /* displayed before `command` */
     const char *command;
@@ -90,7 +90,7 @@ struct vxc_finding {
 
 struct vxc_diagnosis {
     /* Input. vxc_diagnose() appends the members that were not polled. */
-    struct vxc_observation nodes[VXC_DIAGNOSIS_NODES_MAX];
+    struct vxc_polled_node nodes[VXC_DIAGNOSIS_NODES_MAX];
     size_t node_count;
     int64_t now_ms; /* Unix time */
     /* Output. */
@@ -118,14 +118,14 @@ const struct vxc_finding *vxc_diagnosis_find(const struct vxc_diagnosis *diagnos
 
 /* Whether the cluster itself, and not only the polling process, has lost contact with the
  * member. */
-bool vxc_diagnosis_is_lost(const struct vxc_diagnosis *diagnosis, uint64_t id);
+bool vxc_diagnosis_cluster_lost_member(const struct vxc_diagnosis *diagnosis, uint64_t id);
 
 /* Whether the node is a member that the cluster reaches but the polling process does not. */
-bool vxc_diagnosis_is_not_polled(const struct vxc_diagnosis *diagnosis,
-                                 const struct vxc_observation *node);
+bool vxc_diagnosis_only_poller_lost_member(const struct vxc_diagnosis *diagnosis,
+                                           const struct vxc_polled_node *node);
 
 /* Whether two responses come from different clusters, or from two copies of one node. */
-bool vxc_statuses_are_split(const struct vxc_status *a, const struct vxc_status *b);
+bool vxc_statuses_show_split_brain(const struct vxc_status *a, const struct vxc_status *b);
 
 bool vxc_status_has_recent_backup(const struct vxc_status *status, int64_t now_ms);
 

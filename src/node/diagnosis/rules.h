@@ -8,10 +8,10 @@
 #include <string.h>
 
 /* The input of one evaluation. A field that the rule's scope does not define is NULL. */
-struct vxc_subject {
+struct vxc_rule_input {
     const struct vxc_diagnosis *cluster; /* NULL only for readiness */
     int64_t now_ms;
-    const struct vxc_observation *node;
+    const struct vxc_polled_node *node;
     /* The node's status. For the cluster, a member, a site or a tenant, the most current one. */
     const struct vxc_status *status;
     const struct vxc_status_member *member;

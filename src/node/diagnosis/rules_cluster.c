@@ -3,16 +3,17 @@
 
 /* ---- comparing nodes ---- */
 
-typedef bool (*pair_cb)(const struct vxc_observation *a, const struct vxc_observation *b,
+typedef bool (*pair_cb)(const struct vxc_polled_node *a, const struct vxc_polled_node *b,
                         struct vxc_finding *f);
 
 /* Whether the condition holds for any two nodes that have responded. */
-static bool any_pair(const struct vxc_subject *s, struct vxc_finding *f, pair_cb holds)
+static bool holds_for_any_node_pair(const struct vxc_rule_input *s, struct vxc_finding *f,
+                                    pair_cb holds)
 {
-    const struct vxc_observation *nodes = s->cluster->nodes;
+    const struct vxc_polled_node *nodes = s->cluster->nodes;
 
-    for (const struct vxc_observation *b = nodes; b < nodes + s->cluster->node_count; b++) {
-        for (const struct vxc_observation *a = nodes; a < b; a++) {
+    for (const struct vxc_polled_node *b = nodes; b < nodes + s->cluster->node_count; b++) {
+        for (const struct vxc_polled_node *a = nodes; a < b; a++) {
             if (a->status != NULL && b->status != NULL && holds(a, b, f)) {
                 return true;
             }
@@ -21,37 +22,37 @@ static bool any_pair(const struct vxc_subject *s, struct vxc_finding *f, pair_cb
     return false;
 }
 
-static bool differ(const char *a, const char *b)
+static bool are_known_and_different(const char *a, const char *b)
 {
     return a[0] != '\0' && b[0] != '\0' && strcmp(a, b) != 0;
 }
 
 /* Copies of one data directory have the same cluster id and node id, but different start ids. */
-bool vxc_statuses_are_split(const struct vxc_status *a, const struct vxc_status *b)
+bool vxc_statuses_show_split_brain(const struct vxc_status *a, const struct vxc_status *b)
 {
     return a != NULL && b != NULL &&
-           (differ(a->cluster_id, b->cluster_id) ||
-            (a->node_id == b->node_id && differ(a->start_id, b->start_id)));
+           (are_known_and_different(a->cluster_id, b->cluster_id) ||
+            (a->node_id == b->node_id && are_known_and_different(a->start_id, b->start_id)));
 }
 
-static bool are_split(const struct vxc_observation *a, const struct vxc_observation *b,
-                      struct vxc_finding *f)
+static bool nodes_show_split_brain(const struct vxc_polled_node *a, const struct vxc_polled_node *b,
+                                   struct vxc_finding *f)
 {
-    if (differ(a->status->cluster_id, b->status->cluster_id)) {
+    if (are_known_and_different(a->status->cluster_id, b->status->cluster_id)) {
         return SET(f->cause, "the endpoints belong to different clusters: %.60s to %s, %.60s to %s",
                    a->address, a->status->cluster_id, b->address, b->status->cluster_id);
     }
-    return vxc_statuses_are_split(a->status, b->status) &&
+    return vxc_statuses_show_split_brain(a->status, b->status) &&
            SET(f->cause,
                "%.60s and %.60s are different nodes with the id %" PRIu64
                ": a data directory was copied or restored twice",
                a->address, b->address, b->id);
 }
 
-static bool split_brain(const struct vxc_subject *s, struct vxc_finding *f)
+static bool split_brain(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     for (size_t i = 0; i < s->cluster->node_count; i++) {
-        const struct vxc_observation *node = &s->cluster->nodes[i];
+        const struct vxc_polled_node *node = &s->cluster->nodes[i];
 
         if (node->is_other_cluster) {
             return SET(f->cause,
@@ -59,10 +60,10 @@ static bool split_brain(const struct vxc_subject *s, struct vxc_finding *f)
                        node->address, node->id);
         }
     }
-    return any_pair(s, f, are_split);
+    return holds_for_any_node_pair(s, f, nodes_show_split_brain);
 }
 
-static bool cluster_conflict(const struct vxc_subject *s, struct vxc_finding *f)
+static bool cluster_conflict(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     return s->status->cluster_conflicts > 0 &&
            SET(f->cause,
@@ -70,44 +71,46 @@ static bool cluster_conflict(const struct vxc_subject *s, struct vxc_finding *f)
                s->status->cluster_conflict);
 }
 
-static bool have_different_digests(const struct vxc_observation *a, const struct vxc_observation *b,
+static bool have_different_digests(const struct vxc_polled_node *a, const struct vxc_polled_node *b,
                                    struct vxc_finding *f)
 {
     return a->status->checkpoint_index > 0 &&
            a->status->checkpoint_index == b->status->checkpoint_index &&
-           differ(a->status->checkpoint_digest, b->status->checkpoint_digest) &&
-           a->status->epoch == b->status->epoch && !vxc_statuses_are_split(a->status, b->status) &&
+           are_known_and_different(a->status->checkpoint_digest, b->status->checkpoint_digest) &&
+           a->status->epoch == b->status->epoch &&
+           !vxc_statuses_show_split_brain(a->status, b->status) &&
            SET(f->cause,
                "members %" PRIu64 " and %" PRIu64 " have different state digests at index %" PRId64
                ": one of them is corrupt",
                a->id, b->id, a->status->checkpoint_index);
 }
 
-static bool states_differ(const struct vxc_subject *s, struct vxc_finding *f)
+static bool states_differ(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
-    return any_pair(s, f, have_different_digests);
+    return holds_for_any_node_pair(s, f, have_different_digests);
 }
 
-static bool have_different_versions(const struct vxc_observation *a,
-                                    const struct vxc_observation *b, struct vxc_finding *f)
+static bool have_different_versions(const struct vxc_polled_node *a,
+                                    const struct vxc_polled_node *b, struct vxc_finding *f)
 {
-    return differ(a->status->version, b->status->version) &&
+    return are_known_and_different(a->status->version, b->status->version) &&
            SET(f->cause, "members run different releases, %s and %s", a->status->version,
                b->status->version);
 }
 
-static bool versions_differ(const struct vxc_subject *s, struct vxc_finding *f)
+static bool versions_differ(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
-    return any_pair(s, f, have_different_versions);
+    return holds_for_any_node_pair(s, f, have_different_versions);
 }
 
 /* Each clock was read up to age_ms ago, so only a larger difference counts as skew. */
-static bool is_skewed(const struct vxc_subject *s, struct vxc_finding *f, int64_t threshold_ms)
+static bool clock_skew_exceeds(const struct vxc_rule_input *s, struct vxc_finding *f,
+                               int64_t threshold_ms)
 {
-    const struct vxc_observation *nodes = s->cluster->nodes, *early = NULL, *late = NULL;
+    const struct vxc_polled_node *nodes = s->cluster->nodes, *early = NULL, *late = NULL;
     int64_t early_ms = INT64_MAX;
 
-    for (const struct vxc_observation *n = nodes; n < nodes + s->cluster->node_count; n++) {
+    for (const struct vxc_polled_node *n = nodes; n < nodes + s->cluster->node_count; n++) {
         if (n->status == NULL || n->status->clock_ms == VXC_UNKNOWN) {
             continue;
         }
@@ -126,19 +129,19 @@ static bool is_skewed(const struct vxc_subject *s, struct vxc_finding *f, int64_
                late->id);
 }
 
-static bool clock_skew(const struct vxc_subject *s, struct vxc_finding *f)
+static bool clock_skew(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
-    return is_skewed(s, f, VXC_HEALTH_SKEW_MS);
+    return clock_skew_exceeds(s, f, VXC_HEALTH_SKEW_MS);
 }
 
-static bool clock_drift(const struct vxc_subject *s, struct vxc_finding *f)
+static bool minor_clock_skew(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
-    return !clock_skew(s, f) && is_skewed(s, f, VXC_HEALTH_SKEW_NOTICE_MS);
+    return !clock_skew(s, f) && clock_skew_exceeds(s, f, VXC_HEALTH_SKEW_NOTICE_MS);
 }
 
 /* ---- quorum ---- */
 
-static bool no_primary(const struct vxc_subject *s, struct vxc_finding *f)
+static bool no_primary(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     const struct vxc_topology *t = &s->cluster->topology;
     const struct vxc_site *survivor = vxc_topology_failover_target(t);
@@ -162,7 +165,7 @@ static bool no_primary(const struct vxc_subject *s, struct vxc_finding *f)
            SET(f->cause, "the cluster has no primary: writes are rejected");
 }
 
-static bool member_lost(const struct vxc_subject *s, struct vxc_finding *f)
+static bool member_lost(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     if (!s->member->is_voter) {
         f->advice = "a standby does not affect the quorum; restart it with the same options, or "
@@ -173,11 +176,12 @@ static bool member_lost(const struct vxc_subject *s, struct vxc_finding *f)
     } else if (s->node->status == NULL) {
         (void)SET(f->problem, "no answer");
     }
-    return vxc_diagnosis_is_lost(s->cluster, s->member->id) && SET(f->cause, "unreachable");
+    return vxc_diagnosis_cluster_lost_member(s->cluster, s->member->id) &&
+           SET(f->cause, "unreachable");
 }
 
 /* The member's status could not be fetched, so the cluster cannot count as healthy. */
-static bool member_not_polled(const struct vxc_subject *s, struct vxc_finding *f)
+static bool member_unreachable_by_poller(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     const bool is_needed =
         !s->cluster->is_direct && s->member->id == s->cluster->topology.primary_id;
@@ -186,12 +190,13 @@ static bool member_not_polled(const struct vxc_subject *s, struct vxc_finding *f
         f->advice =
             "point the load balancer or port forward at it, or list an endpoint for every member";
     }
-    return vxc_diagnosis_is_not_polled(s->cluster, s->node) && SET(f->problem, "no answer") &&
+    return vxc_diagnosis_only_poller_lost_member(s->cluster, s->node) &&
+           SET(f->problem, "no answer") &&
            SET(f->cause, "unreachable from this host, but connected to the cluster%s",
                is_needed ? " as its primary, so requests from here fail" : "");
 }
 
-static bool quorum_at_risk(const struct vxc_subject *s, struct vxc_finding *f)
+static bool quorum_at_risk(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     const size_t voters = s->cluster->topology.voters, alive = voters - s->cluster->lost_voters;
 
@@ -200,7 +205,7 @@ static bool quorum_at_risk(const struct vxc_subject *s, struct vxc_finding *f)
                alive, voters);
 }
 
-static bool member_behind(const struct vxc_subject *s, struct vxc_finding *f)
+static bool member_behind(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     const int64_t entries = vxc_status_entries_behind(s->status, s->member->id);
 
@@ -212,7 +217,7 @@ static bool member_behind(const struct vxc_subject *s, struct vxc_finding *f)
 /* ---- the number of voters ---- */
 
 /* A reachable standby that can fill a vacancy, or 0. */
-static uint64_t find_promotable(const struct vxc_subject *s)
+static uint64_t find_promotable_standby(const struct vxc_rule_input *s)
 {
     const struct vxc_status *n = s->status;
 
@@ -229,11 +234,11 @@ static uint64_t find_promotable(const struct vxc_subject *s)
     return 0;
 }
 
-static bool voters_missing(const struct vxc_subject *s, struct vxc_finding *f)
+static bool voters_missing(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     const struct vxc_status *n = s->status;
     const size_t voters = s->cluster->topology.voters;
-    const uint64_t standby = find_promotable(s);
+    const uint64_t standby = find_promotable_standby(s);
     char where[128] = "", promotion[96] = "";
 
     if (voters == 0 || (int64_t)voters >= n->intended.voters) {
@@ -242,7 +247,7 @@ static bool voters_missing(const struct vxc_subject *s, struct vxc_finding *f)
     for (size_t i = 0; i < n->intended.vacant_count; i++) {
         const size_t used = strlen(where);
 
-        if (differ(n->intended.vacant_sites[i], VXC_SITE_DEFAULT)) {
+        if (are_known_and_different(n->intended.vacant_sites[i], VXC_SITE_DEFAULT)) {
             (void)vxc_finding_format(where + used, sizeof where - used, "%s%s",
                                      used == 0 ? " in site " : ", ", n->intended.vacant_sites[i]);
         }
@@ -261,12 +266,12 @@ static bool voters_missing(const struct vxc_subject *s, struct vxc_finding *f)
 }
 
 /* During a switchover the number of voters is transient, and a site rule reports it. */
-static bool has_stable_voters(const struct vxc_subject *s)
+static bool has_stable_voters(const struct vxc_rule_input *s)
 {
     return s->cluster->topology.voting_sites != 2 && !s->status->intended.is_switching;
 }
 
-static bool voters_surplus(const struct vxc_subject *s, struct vxc_finding *f)
+static bool has_too_many_voters(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     const size_t voters = s->cluster->topology.voters;
 
@@ -276,7 +281,7 @@ static bool voters_surplus(const struct vxc_subject *s, struct vxc_finding *f)
                s->status->intended.voters);
 }
 
-static bool voters_even(const struct vxc_subject *s, struct vxc_finding *f)
+static bool has_even_voter_count(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     const size_t voters = s->cluster->topology.voters;
 
@@ -303,8 +308,8 @@ static int64_t expected_voters_of(const struct vxc_status *status)
     return own != NULL && own->is_voter ? status->expected_voters : 0;
 }
 
-static bool have_different_expect(const struct vxc_observation *a, const struct vxc_observation *b,
-                                  struct vxc_finding *f)
+static bool have_different_expected_voters(const struct vxc_polled_node *a,
+                                           const struct vxc_polled_node *b, struct vxc_finding *f)
 {
     const int64_t x = expected_voters_of(a->status), y = expected_voters_of(b->status);
 
@@ -315,9 +320,9 @@ static bool have_different_expect(const struct vxc_observation *a, const struct 
                x, y);
 }
 
-static bool expect_differs(const struct vxc_subject *s, struct vxc_finding *f)
+static bool expected_voters_differ(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
-    return any_pair(s, f, have_different_expect);
+    return holds_for_any_node_pair(s, f, have_different_expected_voters);
 }
 
 #define ADVICE_SPLIT                                                                               \
@@ -334,8 +339,8 @@ const struct vxc_rule vxc_cluster_rules[] = {
     {"member_lost", "members", "members", VXC_WARNING, VXC_PER_MEMBER, 0, member_lost,
      "unreachable", "restart it with the same options, or replace it if it is permanently lost",
      "vxc member list"},
-    {"member_not_polled", "members", "members", VXC_WARNING, VXC_PER_MEMBER, 0, member_not_polled,
-     "status unavailable",
+    {"member_not_polled", "members", "members", VXC_WARNING, VXC_PER_MEMBER, 0,
+     member_unreachable_by_poller, "status unavailable",
      "check the route to its address and the credentials, or list an endpoint for every member",
      "vxc status"},
     {"quorum_at_risk", "members", "voters", VXC_WARNING, VXC_PER_CLUSTER, 0, quorum_at_risk,
@@ -347,12 +352,12 @@ const struct vxc_rule vxc_cluster_rules[] = {
      "check its disk and its network", "vxc top"},
     {"voters_missing", "members", "voters", VXC_WARNING, VXC_PER_CLUSTER, 0, voters_missing, "",
      "start or add a node, then check", "vxc member list"},
-    {"voters_surplus", "members", "voters", VXC_WARNING, VXC_PER_CLUSTER, 0, voters_surplus,
+    {"voters_surplus", "members", "voters", VXC_WARNING, VXC_PER_CLUSTER, 0, has_too_many_voters,
      "more voters than expected", "raise --expect on all voters, or demote one",
      "vxc member demote ID"},
-    {"voters_even", "members", "voters", VXC_NOTICE, VXC_PER_CLUSTER, 0, voters_even,
+    {"voters_even", "members", "voters", VXC_NOTICE, VXC_PER_CLUSTER, 0, has_even_voter_count,
      "an even number of voters", "add or remove a voter to get an odd number", "vxc member list"},
-    {"expect_differs", "members", "voters", VXC_WARNING, VXC_PER_CLUSTER, 0, expect_differs,
+    {"expect_differs", "members", "voters", VXC_WARNING, VXC_PER_CLUSTER, 0, expected_voters_differ,
      "the voters disagree on --expect", "restart the others with the new value", "vxc member list"},
     {"states_differ", "states", "states", VXC_CRITICAL, VXC_PER_CLUSTER, 0, states_differ,
      "the states differ",
@@ -362,7 +367,7 @@ const struct vxc_rule vxc_cluster_rules[] = {
      "the releases differ", "list the versions and finish the upgrade", "vxc status"},
     {"clock_skew", "clocks", "clocks", VXC_WARNING, VXC_PER_CLUSTER, VXC_RULE_ON_HOST, clock_skew,
      "the clocks differ", ADVICE_NTP, "timedatectl"},
-    {"clock_drift", "clocks", "clocks", VXC_NOTICE, VXC_PER_CLUSTER, VXC_RULE_ON_HOST, clock_drift,
-     "the clocks differ", ADVICE_NTP, "timedatectl"},
+    {"clock_drift", "clocks", "clocks", VXC_NOTICE, VXC_PER_CLUSTER, VXC_RULE_ON_HOST,
+     minor_clock_skew, "the clocks differ", ADVICE_NTP, "timedatectl"},
     {0},
 };

@@ -5,19 +5,19 @@
 
 /* ---- replication and writes ---- */
 
-static bool primary_unknown(const struct vxc_subject *s, struct vxc_finding *f)
+static bool primary_unknown(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     return s->status->primary_id == 0 && (s->cluster == NULL || s->cluster->has_primary) &&
            SET(f->cause, "no known primary: writes are rejected");
 }
 
-static bool repairing(const struct vxc_subject *s, struct vxc_finding *f)
+static bool repairing(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     return s->status->is_repairing &&
            SET(f->cause, "the node is fetching its state from another member");
 }
 
-static bool apply_backlog(const struct vxc_subject *s, struct vxc_finding *f)
+static bool apply_backlog(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     const int64_t entries = s->status->commit_index - s->status->applied_index;
 
@@ -30,17 +30,17 @@ static bool is_quota(const struct vxc_status_usage *usage)
     return strcmp(usage->resource, "quota") == 0;
 }
 
-static bool is_reached(const struct vxc_status_usage *usage)
+static bool is_limit_reached(const struct vxc_status_usage *usage)
 {
     return usage->limit > 0 &&
            usage->used + (is_quota(usage) ? VXC_HEALTH_WRITE_BYTES : 1) > usage->limit;
 }
 
 /* Reports that the primary rejects writes, unless a more specific rule reports the cause. */
-static bool writes_rejected(const struct vxc_subject *s, struct vxc_finding *f)
+static bool writes_rejected(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     for (size_t i = 0; i < VXC_STATUS_BOUNDS; i++) {
-        if (is_quota(&s->status->bounds[i]) && is_reached(&s->status->bounds[i])) {
+        if (is_quota(&s->status->bounds[i]) && is_limit_reached(&s->status->bounds[i])) {
             return false;
         }
     }
@@ -48,7 +48,7 @@ static bool writes_rejected(const struct vxc_subject *s, struct vxc_finding *f)
            SET(f->cause, "writes are rejected: %s", s->status->write_rejection);
 }
 
-static bool writes_delayed(const struct vxc_subject *s, struct vxc_finding *f)
+static bool writes_delayed(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     return s->status->write_delay_ms >= VXC_HEALTH_WRITE_DELAY_MS &&
            SET(f->cause, "writes have been waiting for a disk or a quorum for %" PRId64 " s",
@@ -56,7 +56,7 @@ static bool writes_delayed(const struct vxc_subject *s, struct vxc_finding *f)
 }
 
 /* For a degraded member, paging is the likely cause, so it is reported immediately. */
-static bool memory_short(const struct vxc_subject *s, struct vxc_finding *f)
+static bool working_set_exceeds_memory(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     const struct vxc_status *n = s->status;
     const bool is_impaired = n->impaired_ms >= VXC_HEALTH_IMPAIRED_MS;
@@ -69,7 +69,7 @@ static bool memory_short(const struct vxc_subject *s, struct vxc_finding *f)
 }
 
 /* Reports a member that declares itself impaired, unless a more specific rule reports the cause. */
-static bool impaired(const struct vxc_subject *s, struct vxc_finding *f)
+static bool impaired(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     const struct vxc_status *n = s->status;
 
@@ -97,24 +97,25 @@ static bool describe_limit(const struct vxc_status_usage *usage, struct vxc_find
                is_quota(usage) ? "bytes of the state quota" : usage->resource);
 }
 
-static bool bound_reached(const struct vxc_subject *s, struct vxc_finding *f)
+static bool node_limit_reached(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
-    return is_reached(s->usage) && describe_limit(s->usage, f, "reached");
+    return is_limit_reached(s->usage) && describe_limit(s->usage, f, "reached");
 }
 
-static bool bound_near(const struct vxc_subject *s, struct vxc_finding *f)
+static bool node_limit_nearly_reached(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
-    return vxc_health_exceeds(s->usage->used, s->usage->limit, VXC_HEALTH_BOUND_PERCENT) &&
-           !is_reached(s->usage) && describe_limit(s->usage, f, "nearly reached");
+    return vxc_health_usage_exceeds_percent(s->usage->used, s->usage->limit,
+                                            VXC_HEALTH_BOUND_PERCENT) &&
+           !is_limit_reached(s->usage) && describe_limit(s->usage, f, "nearly reached");
 }
 
-static bool tenant_limit(const struct vxc_subject *s, struct vxc_finding *f)
+static bool tenant_limit_nearly_reached(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     const struct vxc_status_usage *u = s->usage;
     const char *kind = strncmp(u->resource, "user", strlen("user")) == 0 ? "user" : "namespace";
     char tenant[sizeof u->tenant + 16];
 
-    if (!vxc_health_exceeds(u->used, u->limit, VXC_HEALTH_TENANT_PERCENT) ||
+    if (!vxc_health_usage_exceeds_percent(u->used, u->limit, VXC_HEALTH_TENANT_PERCENT) ||
         (!u->has_tenant && vxc_diagnosis_find(s->cluster, f->rule->name) != NULL)) {
         return false;
     }
@@ -133,13 +134,14 @@ static bool tenant_limit(const struct vxc_subject *s, struct vxc_finding *f)
 /* ---- storage ---- */
 
 /* Prefers the node's own summary, which covers all its disk problems, if that contains `words`. */
-static bool set_disk_problem(const struct vxc_subject *s, struct vxc_finding *f, const char *words)
+static bool set_disk_problem(const struct vxc_rule_input *s, struct vxc_finding *f,
+                             const char *words)
 {
     return SET(f->problem, "%s",
                strstr(s->status->trouble, words) != NULL ? s->status->trouble : words);
 }
 
-static bool disk_full(const struct vxc_subject *s, struct vxc_finding *f)
+static bool disk_full(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     return s->status->no_space && set_disk_problem(s, f, "no space") &&
            SET(f->cause, "the disk is full: %s",
@@ -148,14 +150,14 @@ static bool disk_full(const struct vxc_subject *s, struct vxc_finding *f)
 }
 
 /* The node also notices failures between two polls, such as a vote that it could not store. */
-static bool disk_was_full(const struct vxc_subject *s, struct vxc_finding *f)
+static bool disk_was_full(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     return !s->status->no_space && strstr(s->status->trouble, "no space") != NULL &&
            set_disk_problem(s, f, "no space") &&
            SET(f->cause, "a write has just failed for lack of disk space");
 }
 
-static bool disk_low(const struct vxc_subject *s, struct vxc_finding *f)
+static bool disk_low(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     const int64_t free_bytes = s->status->disk_free_bytes, total = s->status->disk_total_bytes;
 
@@ -171,7 +173,7 @@ static bool disk_low(const struct vxc_subject *s, struct vxc_finding *f)
  * disk like the old one's. But any voter may have to send it a snapshot, and can reuse neither its
  * log nor its free pages meanwhile. If either side has an old release, the sender also writes the
  * whole snapshot to its disk. A full disk has its own finding. */
-static bool replacement_blocked(const struct vxc_subject *s, struct vxc_finding *f)
+static bool lacks_space_to_replace_member(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     const struct vxc_status *n = s->status;
     const struct vxc_status_member *self = vxc_status_member(n, n->node_id);
@@ -193,7 +195,7 @@ static bool replacement_blocked(const struct vxc_subject *s, struct vxc_finding 
                n->disk_headroom_bytes >> 20);
 }
 
-static bool disk_slow(const struct vxc_subject *s, struct vxc_finding *f)
+static bool disk_slow(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     const char *problem = s->status->trouble;
 
@@ -205,7 +207,7 @@ static bool disk_slow(const struct vxc_subject *s, struct vxc_finding *f)
                problem[0] != '\0' ? ")" : "");
 }
 
-static bool state_pinned(const struct vxc_subject *s, struct vxc_finding *f)
+static bool reader_pins_state_pages(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     return s->status->pinned_bytes > (int64_t)VXC_HEALTH_PINNED_BYTES &&
            SET(f->command, "ps -fp %" PRId64, s->status->pinned_by_pid) &&
@@ -215,7 +217,7 @@ static bool state_pinned(const struct vxc_subject *s, struct vxc_finding *f)
                s->status->pinned_by_pid, s->status->pinned_bytes >> 20);
 }
 
-static bool corruption(const struct vxc_subject *s, struct vxc_finding *f)
+static bool had_recent_corruption(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     const struct vxc_status *n = s->status;
     const int64_t age_s = (n->clock_ms - n->corruption.last_unix_ms) / 1000;
@@ -231,7 +233,7 @@ static bool corruption(const struct vxc_subject *s, struct vxc_finding *f)
 
 /* ---- backups ---- */
 
-static bool backup_failed(const struct vxc_subject *s, struct vxc_finding *f)
+static bool backup_failed(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     return s->status->backup.trouble[0] != '\0' && SET(f->problem, "no backups") &&
            SET(f->cause, "the last backup failed: %s", s->status->backup.trouble);
@@ -246,7 +248,7 @@ bool vxc_status_has_recent_backup(const struct vxc_status *status, int64_t now_m
 
 /* After startup, a node is allowed one interval, or VXC_HEALTH_BACKUP_INTERVALS for its first
  * backup. */
-static bool backup_overdue(const struct vxc_subject *s, struct vxc_finding *f)
+static bool backup_overdue(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     const struct vxc_status *n = s->status;
     const bool has_one = n->backup.last_unix_ms > 0;
@@ -259,7 +261,7 @@ static bool backup_overdue(const struct vxc_subject *s, struct vxc_finding *f)
                (has_one ? s->now_ms - n->backup.last_unix_ms : n->uptime_ms) / 60000);
 }
 
-static bool backup_space(const struct vxc_subject *s, struct vxc_finding *f)
+static bool backup_directory_too_small(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     const int64_t needed = s->status->backup.retention_bytes;
     const int64_t capacity = s->status->backup.capacity_bytes;
@@ -275,7 +277,7 @@ static bool backup_space(const struct vxc_subject *s, struct vxc_finding *f)
 /* ---- certificates ---- */
 
 /* Whether the time until the certificate expires is at least `min_s` and less than `end_s`. */
-static bool expires_within(const struct vxc_subject *s, struct vxc_finding *f, int64_t min_s,
+static bool expires_within(const struct vxc_rule_input *s, struct vxc_finding *f, int64_t min_s,
                            int64_t end_s)
 {
     const int64_t left_s = s->status->certificate.until_s - s->now_ms / 1000;
@@ -297,17 +299,17 @@ static bool expires_within(const struct vxc_subject *s, struct vxc_finding *f, i
                             s->status->certificate.until);
 }
 
-static bool certificate_expired(const struct vxc_subject *s, struct vxc_finding *f)
+static bool certificate_expired(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     return expires_within(s, f, INT64_MIN, 1);
 }
 
-static bool certificate_urgent(const struct vxc_subject *s, struct vxc_finding *f)
+static bool certificate_expires_imminently(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     return expires_within(s, f, 1, VXC_HEALTH_CERTIFICATE_CRITICAL_DAYS * DAY_S);
 }
 
-static bool certificate_expiring(const struct vxc_subject *s, struct vxc_finding *f)
+static bool certificate_expiring(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     return expires_within(s, f, VXC_HEALTH_CERTIFICATE_CRITICAL_DAYS * DAY_S,
                           VXC_HEALTH_CERTIFICATE_DAYS * DAY_S);
@@ -315,7 +317,7 @@ static bool certificate_expiring(const struct vxc_subject *s, struct vxc_finding
 
 /* ---- configuration ---- */
 
-static bool format_held(const struct vxc_subject *s, struct vxc_finding *f)
+static bool state_format_held_by_option(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     const int64_t held = s->status->state_format_held, format = s->status->state_format;
 
@@ -331,7 +333,7 @@ static bool format_held(const struct vxc_subject *s, struct vxc_finding *f)
                held);
 }
 
-static bool discovery_outdated(const struct vxc_subject *s, struct vxc_finding *f)
+static bool discover_option_finds_no_member(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     return s->status->discover_misses_cluster &&
            SET(f->cause, "--discover leads to no member, so a new node may not find the cluster");
@@ -350,7 +352,7 @@ const struct vxc_rule vxc_node_rules[] = {
      "writes are rejected", "find the members that lack disk space or memory", "vxc status"},
     {"writes_delayed", "writes", "writes", VXC_CRITICAL, VXC_PER_NODE, 0, writes_delayed,
      "writes are delayed", "compare the fsync latency and lag of the voters", "vxc top"},
-    {"memory_short", "memory", "memory", VXC_WARNING, VXC_PER_NODE, 0, memory_short,
+    {"memory_short", "memory", "memory", VXC_WARNING, VXC_PER_NODE, 0, working_set_exceeds_memory,
      "working set exceeds memory",
      "raise its memory limit (not --memory), or use less data; find the largest namespaces with",
      "vxc namespace list"},
@@ -358,10 +360,11 @@ const struct vxc_rule vxc_node_rules[] = {
      "degraded or overloaded", "check its disk, memory, CPU and network, and the write load",
      "vxc top"},
     {"bound_reached", "bounds", "bounds", VXC_CRITICAL, VXC_PER_NODE_LIMIT, VXC_RULE_ON_PRIMARY,
-     bound_reached, "", "find out what uses them", "vxc session list"},
-    {"bound_near", "bounds", "bounds", VXC_WARNING, VXC_PER_NODE_LIMIT, 0, bound_near, "",
-     "find out what uses them", "vxc session list"},
-    {"tenant_limit", "limits", "limits", VXC_WARNING, VXC_PER_TENANT_LIMIT, 0, tenant_limit, "",
+     node_limit_reached, "", "find out what uses them", "vxc session list"},
+    {"bound_near", "bounds", "bounds", VXC_WARNING, VXC_PER_NODE_LIMIT, 0,
+     node_limit_nearly_reached, "", "find out what uses them", "vxc session list"},
+    {"tenant_limit", "limits", "limits", VXC_WARNING, VXC_PER_TENANT_LIMIT, 0,
+     tenant_limit_nearly_reached, "",
      "reduce the usage, or raise the limit with vxc limit set; see", "vxc limit list"},
     {"disk_full", "disk_room", "members", VXC_CRITICAL, VXC_PER_NODE, UNREADY | VXC_RULE_ON_HOST,
      disk_full, "out of disk space",
@@ -371,14 +374,15 @@ const struct vxc_rule vxc_node_rules[] = {
     {"disk_low", "disk_room", "members", VXC_WARNING, VXC_PER_NODE, VXC_RULE_ON_HOST, disk_low,
      "low on disk space", "free disk space or enlarge the volume; on its host, run", "vxc doctor"},
     {"replacement_blocked", "members", "members", VXC_WARNING, VXC_PER_NODE, VXC_RULE_ON_HOST,
-     replacement_blocked, "no space to send a snapshot",
+     lacks_space_to_replace_member, "no space to send a snapshot",
      "free disk space or enlarge the volume; on its host, run", "vxc doctor"},
     {"disk_slow", "disk_flushes", "members", VXC_CRITICAL, VXC_PER_NODE, UNREADY | VXC_RULE_ON_HOST,
      disk_slow, "slow or unresponsive disk", "run this on the member's host", "vxc doctor"},
     {"state_pinned", "readers", "readers", VXC_WARNING, VXC_PER_NODE, VXC_RULE_ON_HOST,
-     state_pinned, "a reader pins the state", "identify the process on that host and stop it", ""},
+     reader_pins_state_pages, "a reader pins the state",
+     "identify the process on that host and stop it", ""},
     {"corruption", "corruption", "corruption", VXC_WARNING, VXC_PER_NODE, VXC_RULE_ON_HOST,
-     corruption, "recent corruption",
+     had_recent_corruption, "recent corruption",
      "check its disk and memory, even if it has repaired itself; on its host, run", "vxc doctor"},
     {"backup_failed", "backup", "members", VXC_WARNING, VXC_PER_NODE, 0, backup_failed,
      "the last backup failed", "fix the cause, and meanwhile save a snapshot manually",
@@ -386,7 +390,7 @@ const struct vxc_rule vxc_node_rules[] = {
     {"backup_overdue", "backup", "members", VXC_WARNING, VXC_PER_NODE, 0, backup_overdue,
      "backups are overdue", "check the server logs, and meanwhile save a snapshot manually",
      "vxc snapshot save FILE"},
-    {"backup_space", "backup", "members", VXC_WARNING, VXC_PER_NODE, 0, backup_space,
+    {"backup_space", "backup", "members", VXC_WARNING, VXC_PER_NODE, 0, backup_directory_too_small,
      "backups outgrow their directory", "enlarge the directory or keep fewer backups, then check",
      "vxc status"},
     /* These stay critical on followers, because members usually share a certificate. */
@@ -394,14 +398,16 @@ const struct vxc_rule vxc_node_rules[] = {
      VXC_RULE_READINESS | VXC_RULE_ON_HOST, certificate_expired, "certificate expired",
      VXC_ADVICE_RENEW, "vxc cert issue certs node"},
     {"certificate_urgent", "certificate", "certificates", VXC_CRITICAL, VXC_PER_NODE,
-     VXC_RULE_ON_HOST, certificate_urgent, "certificate is about to expire", VXC_ADVICE_RENEW,
-     "vxc cert issue certs node"},
+     VXC_RULE_ON_HOST, certificate_expires_imminently, "certificate is about to expire",
+     VXC_ADVICE_RENEW, "vxc cert issue certs node"},
     {"certificate_expiring", "certificate", "certificates", VXC_WARNING, VXC_PER_NODE,
      VXC_RULE_ON_HOST, certificate_expiring, "certificate expires soon", VXC_ADVICE_RENEW,
      "vxc cert issue certs node"},
-    {"format_held", "versions", "members", VXC_WARNING, VXC_PER_NODE, 0, format_held,
-     "holds the state format", "remove the option to finish the upgrade, then check", "vxc status"},
-    {"discovery_outdated", "members", "members", VXC_WARNING, VXC_PER_NODE, 0, discovery_outdated,
-     "outdated --discover", "list the nodes of all sites in that option; see", "vxc member list"},
+    {"format_held", "versions", "members", VXC_WARNING, VXC_PER_NODE, 0,
+     state_format_held_by_option, "holds the state format",
+     "remove the option to finish the upgrade, then check", "vxc status"},
+    {"discovery_outdated", "members", "members", VXC_WARNING, VXC_PER_NODE, 0,
+     discover_option_finds_no_member, "outdated --discover",
+     "list the nodes of all sites in that option; see", "vxc member list"},
     {0},
 };

@@ -3,7 +3,7 @@
 
 /* ---- epochs ---- */
 
-static bool is_in_old_epoch(const struct vxc_subject *s, bool is_member)
+static bool is_in_old_epoch(const struct vxc_rule_input *s, bool is_member)
 {
     const struct vxc_topology *t = &s->cluster->topology;
 
@@ -11,7 +11,7 @@ static bool is_in_old_epoch(const struct vxc_subject *s, bool is_member)
            (vxc_status_member(t->source, s->node->id) != NULL) == is_member;
 }
 
-static bool epoch_removed(const struct vxc_subject *s, struct vxc_finding *f)
+static bool node_removed_by_failover(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     return is_in_old_epoch(s, false) &&
            SET(f->cause,
@@ -22,7 +22,7 @@ static bool epoch_removed(const struct vxc_subject *s, struct vxc_finding *f)
 
 /* An incomplete failover has moved the node to a later epoch than the one in which its site is
  * active. The node ignores the primary, and the site refuses another failover. */
-static bool is_stranded(const struct vxc_subject *s)
+static bool is_in_epoch_of_abandoned_failover(const struct vxc_rule_input *s)
 {
     const struct vxc_topology *t = &s->cluster->topology;
 
@@ -31,14 +31,14 @@ static bool is_stranded(const struct vxc_subject *s)
            strcmp(t->source->site, s->status->site) == 0;
 }
 
-static bool epoch_behind(const struct vxc_subject *s, struct vxc_finding *f)
+static bool member_in_old_epoch(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
-    return is_in_old_epoch(s, true) && !is_stranded(s) &&
+    return is_in_old_epoch(s, true) && !is_in_epoch_of_abandoned_failover(s) &&
            SET(f->cause, "still in epoch %" PRIu64 ", and has not caught up with epoch %" PRIu64,
                s->status->epoch, s->cluster->topology.epoch);
 }
 
-static bool sites_diverged(const struct vxc_subject *s, struct vxc_finding *f)
+static bool sites_diverged(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     const struct vxc_topology *t = &s->cluster->topology;
     const char *site = t->source->failover_site, *own = s->status->failover_site;
@@ -61,9 +61,9 @@ static bool sites_diverged(const struct vxc_subject *s, struct vxc_finding *f)
                site, t->epoch, s->node->id, t->source->node_id);
 }
 
-static bool failover_incomplete(const struct vxc_subject *s, struct vxc_finding *f)
+static bool failover_incomplete(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
-    if (is_stranded(s)) {
+    if (is_in_epoch_of_abandoned_failover(s)) {
         f->advice = "replace it (see docs/operators/operations.md, Replace a member)";
         return SET(f->command, "vxc member remove %" PRIu64, s->node->id) &&
                SET(f->cause,
@@ -79,7 +79,7 @@ static bool failover_incomplete(const struct vxc_subject *s, struct vxc_finding 
 /* ---- sites ---- */
 
 /* Without a primary every lag grows, and older members have neither a site nor a lag. */
-static bool has_reliable_site_stats(const struct vxc_subject *s)
+static bool has_reliable_site_stats(const struct vxc_rule_input *s)
 {
     return s->cluster->topology.primary_id != 0 && !s->cluster->topology.is_upgrading;
 }
@@ -89,7 +89,7 @@ bool vxc_site_is_lagging(const struct vxc_site *site)
     return site->voters == 0 && site->lag_ms > VXC_HEALTH_SITE_LAG_MS;
 }
 
-static bool site_lagging(const struct vxc_subject *s, struct vxc_finding *f)
+static bool site_lagging(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     const struct vxc_site *site = s->site;
 
@@ -109,7 +109,7 @@ static bool site_lagging(const struct vxc_subject *s, struct vxc_finding *f)
 }
 
 /* Happens after a failover without a majority, once the other members are back. */
-static bool site_members_unused(const struct vxc_subject *s, struct vxc_finding *f)
+static bool active_site_has_too_few_voters(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     const struct vxc_topology *t = &s->cluster->topology;
     const struct vxc_site *site = s->site;
@@ -122,7 +122,7 @@ static bool site_members_unused(const struct vxc_subject *s, struct vxc_finding 
                site->voters, site->members, site->name);
 }
 
-static bool voters_in_two_sites(const struct vxc_subject *s, struct vxc_finding *f)
+static bool voters_in_two_sites(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     const struct vxc_topology *t = &s->cluster->topology;
     const char *first = NULL, *last = NULL;
@@ -160,9 +160,9 @@ static bool voters_in_two_sites(const struct vxc_subject *s, struct vxc_finding 
 }
 
 const struct vxc_rule vxc_site_rules[] = {
-    {"epoch_removed", "sites", "sites", VXC_CRITICAL, VXC_PER_NODE, 0, epoch_removed,
+    {"epoch_removed", "sites", "sites", VXC_CRITICAL, VXC_PER_NODE, 0, node_removed_by_failover,
      "missed a failover", "stop it, then list those writes", "vxc site lost-writes --data DIR"},
-    {"epoch_behind", "sites", "sites", VXC_WARNING, VXC_PER_NODE, 0, epoch_behind,
+    {"epoch_behind", "sites", "sites", VXC_WARNING, VXC_PER_NODE, 0, member_in_old_epoch,
      "in an old epoch", "check its connection to the primary", "vxc member list"},
     {"sites_diverged", "sites", "sites", VXC_CRITICAL, VXC_PER_NODE, VXC_RULE_SPLIT, sites_diverged,
      "diverged", "stop one of the sides (see docs/operators/recovery.md, Split brain), then check",
@@ -171,8 +171,8 @@ const struct vxc_rule vxc_site_rules[] = {
      "incomplete failover", "repeat the failover", ""},
     {"site_lagging", "sites", "sites", VXC_WARNING, VXC_PER_SITE, 0, site_lagging, "",
      "check the site's members and the link to it", "vxc member list"},
-    {"site_members_unused", "sites", "sites", VXC_WARNING, VXC_PER_SITE, 0, site_members_unused,
-     "too few members vote", "promote the others", ""},
+    {"site_members_unused", "sites", "sites", VXC_WARNING, VXC_PER_SITE, 0,
+     active_site_has_too_few_voters, "too few members vote", "promote the others", ""},
     {"voters_in_two_sites", "sites", "sites", VXC_WARNING, VXC_PER_CLUSTER, 0, voters_in_two_sites,
      "the voters are spread over two sites",
      "add a voter in a third site, or complete the switchover to either one",

@@ -10,7 +10,7 @@
 
 #define READ_TEXT(object, name, field) (void)vxc_json_get_string(object, name, field, sizeof(field))
 
-static int64_t number(struct vxc_slice object, const char *name)
+static int64_t read_number_or_unknown(struct vxc_slice object, const char *name)
 {
     const struct vxc_slice value = vxc_json_member(object, name);
     const int64_t integer = vxc_json_integer(value);
@@ -23,12 +23,12 @@ static int64_t number(struct vxc_slice object, const char *name)
 
 uint64_t vxc_status_lag_ms(struct vxc_slice object)
 {
-    const int64_t lag_ms = number(object, "lag_ms");
+    const int64_t lag_ms = read_number_or_unknown(object, "lag_ms");
 
     return lag_ms == VXC_UNKNOWN ? VXC_LAG_UNKNOWN : (uint64_t)lag_ms;
 }
 
-static bool flag(struct vxc_slice object, const char *name)
+static bool read_bool(struct vxc_slice object, const char *name)
 {
     return vxc_json_member_is(object, name, "true");
 }
@@ -38,7 +38,7 @@ static void read_site(struct vxc_slice object, const char *name, char site[VXC_S
     char text[VXC_SITE_TEXT_SIZE + 1];
 
     READ_TEXT(object, name, text);
-    vxc_site_copy(site, vxc_slice_of_string(text));
+    vxc_site_name_copy(site, vxc_slice_of_string(text));
 }
 
 /* A node reports zeros until it has the id. */
@@ -52,9 +52,10 @@ static void read_hex_id(struct vxc_slice object, const char *name, char id[VXC_S
 
 static void read_usage(struct vxc_slice object, struct vxc_status_usage *usage)
 {
-    if (number(object, "used") >= 0 && number(object, "limit") >= 0) {
-        usage->used = (uint64_t)number(object, "used");
-        usage->limit = (uint64_t)number(object, "limit");
+    if (read_number_or_unknown(object, "used") >= 0 &&
+        read_number_or_unknown(object, "limit") >= 0) {
+        usage->used = (uint64_t)read_number_or_unknown(object, "used");
+        usage->limit = (uint64_t)read_number_or_unknown(object, "limit");
     }
 }
 
@@ -102,14 +103,14 @@ static void read_members(struct vxc_slice json, struct vxc_status *s)
         m->id = (uint64_t)vxc_json_get_integer(entry, "id");
         read_site(entry, "site", m->site);
         m->is_unreachable = vxc_json_member_is(entry, "role", "\"unreachable\"");
-        m->is_voter = flag(entry, "voter") ||
+        m->is_voter = read_bool(entry, "voter") ||
                       (s->lacks_voter_flags && vxc_json_member(entry, "role").size > 0 &&
                        !vxc_json_member_is(entry, "role", "\"standby\""));
-        m->silent_ms = number(entry, "silent_ms");
+        m->silent_ms = read_number_or_unknown(entry, "silent_ms");
         m->is_silent = vxc_json_member(entry, "silent").size == 0
                            ? s->is_primary && m->silent_ms >= VXC_HEALTH_SILENCE_MS
-                           : flag(entry, "silent");
-        m->match_index = number(entry, "match_index");
+                           : read_bool(entry, "silent");
+        m->match_index = read_number_or_unknown(entry, "match_index");
         m->lag_ms = vxc_status_lag_ms(entry);
     }
 }
@@ -117,7 +118,7 @@ static void read_members(struct vxc_slice json, struct vxc_status *s)
 static void read_topology(struct vxc_slice json, struct vxc_status *s)
 {
     const struct vxc_slice topology = vxc_json_member(json, "topology");
-    const int64_t epoch = number(json, "epoch");
+    const int64_t epoch = read_number_or_unknown(json, "epoch");
     struct vxc_slice sites = vxc_json_member(topology, "sites"), name, site;
 
     s->predates_sites = epoch == VXC_UNKNOWN;
@@ -125,10 +126,11 @@ static void read_topology(struct vxc_slice json, struct vxc_status *s)
     s->lag_ms = vxc_status_lag_ms(json);
     read_site(json, "site", s->site);
     read_site(vxc_json_member(json, "last_failover"), "site", s->failover_site);
-    s->failover_incomplete = flag(json, "failover_incomplete");
-    s->discover_misses_cluster = flag(json, "discover_misses_cluster");
-    s->expected_voters = number(json, "expected_voters");
-    s->intended.voters = topology.size > 0 ? number(topology, "voters") : s->expected_voters;
+    s->failover_incomplete = read_bool(json, "failover_incomplete");
+    s->discover_misses_cluster = read_bool(json, "discover_misses_cluster");
+    s->expected_voters = read_number_or_unknown(json, "expected_voters");
+    s->intended.voters =
+        topology.size > 0 ? read_number_or_unknown(topology, "voters") : s->expected_voters;
     s->intended.is_switching = vxc_json_member(topology, "switchover").size > strlen("\"\"");
     for (bool is_first = true;
          s->intended.vacant_count < VXC_MEMBERS_MAX && vxc_json_next(&sites, &name, &site);
@@ -136,7 +138,7 @@ static void read_topology(struct vxc_slice json, struct vxc_status *s)
         struct vxc_slice rest = sites, next;
         const bool is_only = is_first && !vxc_json_next(&rest, &name, &next);
 
-        if (is_only || number(site, "missing_voters") > 0) {
+        if (is_only || read_number_or_unknown(site, "missing_voters") > 0) {
             read_site(site, "name", s->intended.vacant_sites[s->intended.vacant_count++]);
         }
     }
@@ -147,27 +149,29 @@ static void read_storage(struct vxc_slice json, struct vxc_status *s)
     const struct vxc_slice store = vxc_json_member(json, "store");
     const struct vxc_slice corruption = vxc_json_member(json, "corruption");
     const struct vxc_slice backup = vxc_json_member(json, "backup");
-    const int64_t free_bytes = number(store, "free_bytes");
+    const int64_t free_bytes = read_number_or_unknown(store, "free_bytes");
 
-    s->no_space = flag(json, "no_space");
+    s->no_space = read_bool(json, "no_space");
     READ_TEXT(json, "trouble", s->trouble);
-    s->disk_free_bytes = number(json, "disk_free_bytes");
-    s->disk_total_bytes = number(json, "disk_total_bytes");
-    s->disk_headroom_bytes = number(json, "disk_headroom_bytes");
-    s->state_bytes =
-        free_bytes == VXC_UNKNOWN ? VXC_UNKNOWN : number(store, "file_bytes") - free_bytes;
-    s->stages_snapshots = number(vxc_json_member(json, "log"), "retained_bytes") == VXC_UNKNOWN;
-    s->flush_slow_ms = number(json, "flush_slow_ms");
-    s->pinned_bytes = number(store, "pinned_bytes");
-    s->pinned_by_pid = number(store, "pinned_by_pid");
-    s->corruption.last_unix_ms = number(corruption, "last_unix_ms");
-    s->corruption.state_total = number(corruption, "state_total");
-    s->corruption.log_total = number(corruption, "log_total");
-    s->corruption.snapshot_total = number(corruption, "snapshot_total");
-    s->backup.every_ms = number(backup, "every_ms");
-    s->backup.last_unix_ms = number(backup, "last_unix_ms");
-    s->backup.capacity_bytes = number(backup, "capacity_bytes");
-    s->backup.retention_bytes = number(backup, "retention_bytes");
+    s->disk_free_bytes = read_number_or_unknown(json, "disk_free_bytes");
+    s->disk_total_bytes = read_number_or_unknown(json, "disk_total_bytes");
+    s->disk_headroom_bytes = read_number_or_unknown(json, "disk_headroom_bytes");
+    s->state_bytes = free_bytes == VXC_UNKNOWN
+                         ? VXC_UNKNOWN
+                         : read_number_or_unknown(store, "file_bytes") - free_bytes;
+    s->stages_snapshots =
+        read_number_or_unknown(vxc_json_member(json, "log"), "retained_bytes") == VXC_UNKNOWN;
+    s->flush_slow_ms = read_number_or_unknown(json, "flush_slow_ms");
+    s->pinned_bytes = read_number_or_unknown(store, "pinned_bytes");
+    s->pinned_by_pid = read_number_or_unknown(store, "pinned_by_pid");
+    s->corruption.last_unix_ms = read_number_or_unknown(corruption, "last_unix_ms");
+    s->corruption.state_total = read_number_or_unknown(corruption, "state_total");
+    s->corruption.log_total = read_number_or_unknown(corruption, "log_total");
+    s->corruption.snapshot_total = read_number_or_unknown(corruption, "snapshot_total");
+    s->backup.every_ms = read_number_or_unknown(backup, "every_ms");
+    s->backup.last_unix_ms = read_number_or_unknown(backup, "last_unix_ms");
+    s->backup.capacity_bytes = read_number_or_unknown(backup, "capacity_bytes");
+    s->backup.retention_bytes = read_number_or_unknown(backup, "retention_bytes");
     READ_TEXT(backup, "trouble", s->backup.trouble);
 }
 
@@ -177,7 +181,7 @@ static void read_certificate(struct vxc_slice json, struct vxc_status *s)
 
     READ_TEXT(json, "certificate_until", s->certificate.until);
     READ_TEXT(json, "certificate_name", s->certificate.name);
-    s->certificate.is_authority = flag(json, "certificate_is_authority");
+    s->certificate.is_authority = read_bool(json, "certificate_is_authority");
     s->certificate.until_s = strptime(s->certificate.until, "%Y-%m-%dT%H:%M:%SZ", &utc) != NULL
                                  ? (int64_t)timegm(&utc)
                                  : VXC_UNKNOWN;
@@ -190,22 +194,22 @@ void vxc_status_parse(struct vxc_slice json, struct vxc_status *s)
         .primary_id = (uint64_t)vxc_json_get_integer(json, "primary_id"),
         .is_primary = vxc_json_member_is(json, "role", "\"primary\""),
         .is_repairing = vxc_json_member_is(json, "role", "\"repairing\""),
-        .catching_up = flag(json, "catching_up"),
-        .cluster_conflicts = number(json, "cluster_conflicts"),
-        .clock_ms = number(json, "clock_ms"),
-        .uptime_ms = number(json, "uptime_ms"),
-        .state_format = number(json, "state_format"),
-        .state_format_held = number(json, "state_format_held"),
-        .term = number(json, "term"),
-        .last_term = number(json, "last_term"),
-        .last_index = number(json, "last_index"),
-        .commit_index = number(json, "commit_index"),
-        .applied_index = number(json, "applied_index"),
-        .checkpoint_index = number(json, "checkpoint_index"),
-        .impaired_ms = number(json, "impaired_ms"),
-        .paging_ms = number(json, "paging_ms"),
-        .write_delay_ms = number(json, "write_delay_ms"),
-        .sessions = number(json, "sessions"),
+        .catching_up = read_bool(json, "catching_up"),
+        .cluster_conflicts = read_number_or_unknown(json, "cluster_conflicts"),
+        .clock_ms = read_number_or_unknown(json, "clock_ms"),
+        .uptime_ms = read_number_or_unknown(json, "uptime_ms"),
+        .state_format = read_number_or_unknown(json, "state_format"),
+        .state_format_held = read_number_or_unknown(json, "state_format_held"),
+        .term = read_number_or_unknown(json, "term"),
+        .last_term = read_number_or_unknown(json, "last_term"),
+        .last_index = read_number_or_unknown(json, "last_index"),
+        .commit_index = read_number_or_unknown(json, "commit_index"),
+        .applied_index = read_number_or_unknown(json, "applied_index"),
+        .checkpoint_index = read_number_or_unknown(json, "checkpoint_index"),
+        .impaired_ms = read_number_or_unknown(json, "impaired_ms"),
+        .paging_ms = read_number_or_unknown(json, "paging_ms"),
+        .write_delay_ms = read_number_or_unknown(json, "write_delay_ms"),
+        .sessions = read_number_or_unknown(json, "sessions"),
     };
     READ_TEXT(json, "version", s->version);
     read_hex_id(json, "cluster_id", s->cluster_id);

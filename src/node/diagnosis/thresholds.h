@@ -39,7 +39,7 @@ enum {
     VXC_HEALTH_SKEW_MS = 60000,       /* logs can no longer be correlated */
 };
 
-static inline bool vxc_health_exceeds(uint64_t used, uint64_t limit, unsigned percent)
+static inline bool vxc_health_usage_exceeds_percent(uint64_t used, uint64_t limit, unsigned percent)
 {
     return limit > 0 && (double)used * 100 > (double)limit * percent;
 }

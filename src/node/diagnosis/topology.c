@@ -19,7 +19,7 @@ void vxc_topology_add(struct vxc_topology *t, const char *name, uint64_t id, boo
     if (site == end || strcmp(site->name, name) != 0) {
         memmove(site + 1, site, (size_t)(end - site) * sizeof *site);
         *site = (struct vxc_site){.lag_ms = VXC_LAG_UNKNOWN, .lag_entries = VXC_LAG_UNKNOWN};
-        vxc_site_copy(site->name, vxc_slice_of_string(name));
+        vxc_site_name_copy(site->name, vxc_slice_of_string(name));
         t->count++;
     }
     site->member_ids[site->members++] = id;
@@ -30,7 +30,7 @@ void vxc_topology_add(struct vxc_topology *t, const char *name, uint64_t id, boo
 }
 
 /* Whether a's member list is more current than b's. */
-static bool is_newer(const struct vxc_status *a, const struct vxc_status *b)
+static bool has_newer_member_list(const struct vxc_status *a, const struct vxc_status *b)
 {
     if (a->epoch != b->epoch) {
         return a->epoch > b->epoch;
@@ -45,7 +45,7 @@ static bool is_newer(const struct vxc_status *a, const struct vxc_status *b)
                                         : a->last_index > b->last_index;
 }
 
-static const struct vxc_observation *find_response(const struct vxc_observation *nodes,
+static const struct vxc_polled_node *find_response(const struct vxc_polled_node *nodes,
                                                    size_t count, uint64_t id)
 {
     for (size_t i = 0; i < count; i++) {
@@ -58,7 +58,7 @@ static const struct vxc_observation *find_response(const struct vxc_observation 
 
 /* An upper bound on the current lag, which grows no faster than time and was measured after the
  * request was sent. */
-static uint64_t lag_now_ms(const struct vxc_observation *node, uint64_t lag_ms)
+static uint64_t lag_now_ms(const struct vxc_polled_node *node, uint64_t lag_ms)
 {
     return lag_ms == VXC_LAG_UNKNOWN ? lag_ms : lag_ms + node->age_ms;
 }
@@ -70,21 +70,21 @@ static int by_value(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-static uint64_t majority_value(uint64_t *values, size_t count)
+static uint64_t upper_median(uint64_t *values, size_t count)
 {
     qsort(values, count, sizeof *values, by_value);
     return values[count / 2];
 }
 
-static void measure_site_lag(const struct vxc_observation *nodes, size_t count,
-                             const struct vxc_observation *source, struct vxc_site *site)
+static void measure_site_lag(const struct vxc_polled_node *nodes, size_t count,
+                             const struct vxc_polled_node *source, struct vxc_site *site)
 {
     const struct vxc_status *s = source->status;
     uint64_t lags_ms[VXC_MEMBERS_MAX], entries[VXC_MEMBERS_MAX];
     bool contains_primary = false;
 
     for (size_t i = 0; i < site->members; i++) {
-        const struct vxc_observation *node = find_response(nodes, count, site->member_ids[i]);
+        const struct vxc_polled_node *node = find_response(nodes, count, site->member_ids[i]);
         const struct vxc_status_member *member = vxc_status_member(s, site->member_ids[i]);
         int64_t index = member->match_index > 0 ? member->match_index : 0;
 
@@ -97,20 +97,22 @@ static void measure_site_lag(const struct vxc_observation *nodes, size_t count,
         site->reachable += node != NULL;
         contains_primary = contains_primary || (s->is_primary && node == source);
     }
-    site->lag_ms = contains_primary ? 0 : majority_value(lags_ms, site->members);
+    site->lag_ms = contains_primary ? 0 : upper_median(lags_ms, site->members);
     if (s->is_primary) {
-        site->lag_entries = contains_primary ? 0 : majority_value(entries, site->members);
+        site->lag_entries = contains_primary ? 0 : upper_median(entries, site->members);
     }
 }
 
-void vxc_topology_observe(const struct vxc_observation *nodes, size_t count, struct vxc_topology *t)
+void vxc_topology_build_from_statuses(const struct vxc_polled_node *nodes, size_t count,
+                                      struct vxc_topology *t)
 {
-    const struct vxc_observation *source = NULL;
+    const struct vxc_polled_node *source = NULL;
 
     *t = (struct vxc_topology){.count = 0};
-    for (const struct vxc_observation *n = nodes; n < nodes + count; n++) {
+    for (const struct vxc_polled_node *n = nodes; n < nodes + count; n++) {
         if (n->status != NULL) {
-            source = source == NULL || is_newer(n->status, source->status) ? n : source;
+            source =
+                source == NULL || has_newer_member_list(n->status, source->status) ? n : source;
             t->is_upgrading = t->is_upgrading || n->status->predates_sites;
         }
     }
@@ -122,7 +124,7 @@ void vxc_topology_observe(const struct vxc_observation *nodes, size_t count, str
     t->primary_id = t->source->primary_id;
     for (size_t i = 0; i < t->source->member_count; i++) {
         const struct vxc_status_member *m = &t->source->members[i];
-        const struct vxc_observation *node = find_response(nodes, count, m->id);
+        const struct vxc_polled_node *node = find_response(nodes, count, m->id);
 
         /* The source may run a release without sites. */
         vxc_topology_add(t, m->site[0] == '\0' && node != NULL ? node->status->site : m->site,

@@ -5,7 +5,7 @@
 #include "node/diagnosis/status.h"
 
 /* The result of polling one node's status. The pointers are borrowed. */
-struct vxc_observation {
+struct vxc_polled_node {
     uint64_t id; /* 0 = an endpoint that has not responded */
     const char *address;
     const struct vxc_status *status; /* NULL = no response */
@@ -19,8 +19,8 @@ struct vxc_site {
     char name[VXC_SITE_TEXT_SIZE];
     uint64_t member_ids[VXC_MEMBERS_MAX];
     size_t members, voters;
-    /* Only vxc_topology_observe() sets the remaining fields. A lag is that of the slowest member of
-     * the fastest majority, so it bounds what a failover can lose. */
+    /* Only vxc_topology_build_from_statuses() sets the remaining fields. A lag is that of the
+     * slowest member of the fastest majority, so it bounds what a failover can lose. */
     size_t reachable;
     uint64_t lag_ms, lag_entries; /* or VXC_LAG_UNKNOWN */
 };
@@ -30,7 +30,7 @@ struct vxc_topology {
     size_t count;
     size_t members, voters;
     size_t voting_sites; /* sites with a voter */
-    /* Only vxc_topology_observe() sets the remaining fields. */
+    /* Only vxc_topology_build_from_statuses() sets the remaining fields. */
     const struct vxc_status *source; /* borrowed: the most current status; NULL = no response */
     uint64_t epoch;                  /* the highest that any node reports */
     uint64_t primary_id;             /* of that epoch; 0 = none */
@@ -43,8 +43,8 @@ void vxc_topology_add(struct vxc_topology *topology, const char *site, uint64_t 
 
 /* Builds the topology from the most current member list. Lags are upper bounds that include the age
  * of each status. */
-void vxc_topology_observe(const struct vxc_observation *nodes, size_t count,
-                          struct vxc_topology *topology);
+void vxc_topology_build_from_statuses(const struct vxc_polled_node *nodes, size_t count,
+                                      struct vxc_topology *topology);
 
 /* The least lagging standby site with a reachable majority, or NULL. */
 const struct vxc_site *vxc_topology_failover_target(const struct vxc_topology *topology);

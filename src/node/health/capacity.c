@@ -21,17 +21,18 @@ static void check_free_space(struct vxc_health *h, const struct vxc_health_sampl
     if (s->volume_bytes == 0) {
         return; /* not known */
     }
-    switch (vxc_episode_update(&h->low, is_disk_low(h, s), now_ms, 0, VXC_HEALTH_QUIET_MS)) {
-    case VXC_EPISODE_BEGAN:
+    switch (vxc_debounced_condition_update(&h->low, is_disk_low(h, s), now_ms, 0,
+                                           VXC_HEALTH_QUIET_MS)) {
+    case VXC_DEBOUNCED_CONDITION_BEGAN:
         vxc_logger_event(h->logger, VXC_LOGGED_DISK_LOW,
                          "data=\"%s\" free_bytes=%" PRIu64 " of_bytes=%" PRIu64
                          "; free disk space before writes are rejected",
                          s->data, s->free_bytes, s->volume_bytes);
         break;
-    case VXC_EPISODE_ENDED:
+    case VXC_DEBOUNCED_CONDITION_ENDED:
         vxc_logger_event(h->logger, VXC_LOGGED_DISK_ENOUGH,
                          "data=\"%s\" free_bytes=%" PRIu64 " low_ms=%" PRIu64, s->data,
-                         s->free_bytes, vxc_episode_ms(&h->low, now_ms));
+                         s->free_bytes, vxc_debounced_condition_duration_ms(&h->low, now_ms));
         break;
     default:
         break;
@@ -41,20 +42,21 @@ static void check_free_space(struct vxc_health *h, const struct vxc_health_sampl
 static void check_limit(struct vxc_health *h, size_t i, const struct vxc_health_usage *b,
                         uint64_t now_ms)
 {
-    struct vxc_episode *e = &h->limits[i];
+    struct vxc_debounced_condition *e = &h->limits[i];
     const unsigned percent =
         VXC_HEALTH_BOUND_PERCENT - (e->reported ? LIMIT_HYSTERESIS_PERCENT : 0);
 
-    switch (vxc_episode_update(e, vxc_health_exceeds(b->used, b->limit, percent), now_ms, 0,
-                               VXC_HEALTH_QUIET_MS)) {
-    case VXC_EPISODE_BEGAN:
+    switch (vxc_debounced_condition_update(
+        e, vxc_health_usage_exceeds_percent(b->used, b->limit, percent), now_ms, 0,
+        VXC_HEALTH_QUIET_MS)) {
+    case VXC_DEBOUNCED_CONDITION_BEGAN:
         vxc_logger_event(h->logger, VXC_LOGGED_BOUND_NEAR,
                          "bound=%s used=%" PRIu64 " limit=%" PRIu64, b->name, b->used, b->limit);
         break;
-    case VXC_EPISODE_ENDED:
+    case VXC_DEBOUNCED_CONDITION_ENDED:
         vxc_logger_event(h->logger, VXC_LOGGED_BOUND_FAR,
                          "bound=%s used=%" PRIu64 " limit=%" PRIu64 " near_ms=%" PRIu64, b->name,
-                         b->used, b->limit, vxc_episode_ms(e, now_ms));
+                         b->used, b->limit, vxc_debounced_condition_duration_ms(e, now_ms));
         break;
     default:
         break;

@@ -30,8 +30,8 @@ static void check_disk_full(struct vxc_health *h, const struct vxc_health_sample
 {
     const bool is_full = s->no_space || s->no_space_total > h->no_space_total;
 
-    switch (vxc_episode_update(&h->full, is_full, now_ms, 0, VXC_HEALTH_QUIET_MS)) {
-    case VXC_EPISODE_BEGAN:
+    switch (vxc_debounced_condition_update(&h->full, is_full, now_ms, 0, VXC_HEALTH_QUIET_MS)) {
+    case VXC_DEBOUNCED_CONDITION_BEGAN:
         vxc_logger_event(
             h->logger, VXC_LOGGED_DISK_FULL,
             "data=\"%s\" free_bytes=%" PRIu64
@@ -43,10 +43,10 @@ static void check_disk_full(struct vxc_health *h, const struct vxc_health_sample
                   "native vxcd and no ulimit -v"
                 : "free disk space (no restart is needed)");
         break;
-    case VXC_EPISODE_ENDED:
+    case VXC_DEBOUNCED_CONDITION_ENDED:
         vxc_logger_event(h->logger, VXC_LOGGED_DISK_HAS_ROOM,
                          "data=\"%s\" free_bytes=%" PRIu64 " full_ms=%" PRIu64, s->data,
-                         s->free_bytes, vxc_episode_ms(&h->full, now_ms));
+                         s->free_bytes, vxc_debounced_condition_duration_ms(&h->full, now_ms));
         break;
     default:
         break;
@@ -57,18 +57,19 @@ static void check_disk_full(struct vxc_health *h, const struct vxc_health_sample
 static void check_flush_latency(struct vxc_health *h, const struct vxc_health_sample *s,
                                 uint64_t now_ms)
 {
-    switch (vxc_episode_update(&h->slow, s->flush_us >= VXC_HEALTH_FLUSH_SLOW_US, now_ms, 0, 0)) {
-    case VXC_EPISODE_BEGAN:
+    switch (vxc_debounced_condition_update(&h->slow, s->flush_us >= VXC_HEALTH_FLUSH_SLOW_US,
+                                           now_ms, 0, 0)) {
+    case VXC_DEBOUNCED_CONDITION_BEGAN:
         vxc_logger_event(
             h->logger, VXC_LOGGED_DISK_SLOW,
             "data=\"%s\" flush_ms=%" PRIu64
             "; slow fsync delays every write: check the health of the disk and other load on it",
             s->data, s->flush_us / 1000);
         break;
-    case VXC_EPISODE_ENDED:
+    case VXC_DEBOUNCED_CONDITION_ENDED:
         vxc_logger_event(h->logger, VXC_LOGGED_DISK_WELL,
                          "data=\"%s\" flush_ms=%" PRIu64 " slow_ms=%" PRIu64, s->data,
-                         s->flush_us / 1000, vxc_episode_ms(&h->slow, now_ms));
+                         s->flush_us / 1000, vxc_debounced_condition_duration_ms(&h->slow, now_ms));
         break;
     default:
         break;
@@ -84,24 +85,26 @@ static bool is_same_reader(const struct vxc_health *h, int pid, uint64_t txnid)
     return h->reader.pid == pid && h->reader.txnid == txnid;
 }
 
-bool vxc_health_wants_pinned(const struct vxc_health *h, int pid, uint64_t txnid, uint64_t now_ms)
+bool vxc_health_should_measure_pinned_bytes(const struct vxc_health *h, int pid, uint64_t txnid,
+                                            uint64_t now_ms)
 {
-    return pid != 0 && is_same_reader(h, pid, txnid) && !h->reader.episode.reported &&
-           now_ms - h->reader.episode.since_ms >= VXC_HEALTH_READER_MS;
+    return pid != 0 && is_same_reader(h, pid, txnid) && !h->reader.condition.reported &&
+           now_ms - h->reader.condition.since_ms >= VXC_HEALTH_READER_MS;
 }
 
-static void check_reader(struct vxc_health *h, const struct vxc_health_sample *s, uint64_t now_ms)
+static void check_long_lmdb_reader(struct vxc_health *h, const struct vxc_health_sample *s,
+                                   uint64_t now_ms)
 {
-    struct vxc_episode *e = &h->reader.episode;
+    struct vxc_debounced_condition *e = &h->reader.condition;
 
     if (!is_same_reader(h, s->reader_pid, s->reader_txnid)) {
         if (e->reported) {
             vxc_logger_event(h->logger, VXC_LOGGED_READER_GONE, "pid=%d pinned_ms=%" PRIu64,
-                             h->reader.process, vxc_episode_ms(e, now_ms));
+                             h->reader.process, vxc_debounced_condition_duration_ms(e, now_ms));
         }
         h->reader.pid = s->reader_pid;
         h->reader.txnid = s->reader_txnid;
-        *e = (struct vxc_episode){.since_ms = now_ms};
+        *e = (struct vxc_debounced_condition){.since_ms = now_ms};
     }
     if (!e->reported && s->pinned_bytes >= VXC_HEALTH_PINNED_BYTES) {
         e->reported = true;
@@ -110,7 +113,8 @@ static void check_reader(struct vxc_health *h, const struct vxc_health_sample *s
             h->logger, VXC_LOGGED_READER_PINS,
             "pid=%d program=\"%s\" pinned_bytes=%" PRIu64 " reads_ms=%" PRIu64
             "; %s/state grows until that process exits or finishes its read transaction",
-            h->reader.process, s->reader_name, s->pinned_bytes, vxc_episode_ms(e, now_ms), s->data);
+            h->reader.process, s->reader_name, s->pinned_bytes,
+            vxc_debounced_condition_duration_ms(e, now_ms), s->data);
     }
 }
 
@@ -119,7 +123,7 @@ void vxc_health_evaluate(struct vxc_health *h, const struct vxc_health_sample *s
 {
     check_disk_full(h, sample, now_ms);
     check_flush_latency(h, sample, now_ms);
-    check_reader(h, sample, now_ms);
+    check_long_lmdb_reader(h, sample, now_ms);
     vxc_health_check_sites(h, sample, now_ms);
     vxc_health_check_members(h, sample, now_ms);
     vxc_health_check_capacity(h, sample, now_ms);
@@ -130,20 +134,21 @@ void vxc_health_evaluate(struct vxc_health *h, const struct vxc_health_sample *s
 
 /* ---- for the status ---- */
 
-uint64_t vxc_health_full_ms(const struct vxc_health *h, uint64_t now_ms)
+uint64_t vxc_health_disk_full_ms(const struct vxc_health *h, uint64_t now_ms)
 {
-    return h->full.reported ? vxc_episode_ms(&h->full, now_ms) : 0;
+    return h->full.reported ? vxc_debounced_condition_duration_ms(&h->full, now_ms) : 0;
 }
 
-uint64_t vxc_health_slow_ms(const struct vxc_health *h, uint64_t now_ms)
+uint64_t vxc_health_disk_slow_ms(const struct vxc_health *h, uint64_t now_ms)
 {
-    return vxc_max_u64(h->slow.reported ? vxc_episode_ms(&h->slow, now_ms) : 0,
+    return vxc_max_u64(h->slow.reported ? vxc_debounced_condition_duration_ms(&h->slow, now_ms) : 0,
                        h->state_stalled_ms);
 }
 
 uint64_t vxc_health_write_delay_ms(const struct vxc_health *h, uint64_t now_ms)
 {
-    return h->write_delay.reported ? vxc_episode_ms(&h->write_delay, now_ms) : 0;
+    return h->write_delay.reported ? vxc_debounced_condition_duration_ms(&h->write_delay, now_ms)
+                                   : 0;
 }
 
 const struct vxc_health_usage *vxc_health_fullest_limit(const struct vxc_health *h)
@@ -151,7 +156,7 @@ const struct vxc_health_usage *vxc_health_fullest_limit(const struct vxc_health 
     return &h->fullest_limit;
 }
 
-bool vxc_health_is_silent(const struct vxc_health *h, uint64_t member_id)
+bool vxc_health_is_member_silent(const struct vxc_health *h, uint64_t member_id)
 {
     for (uint32_t i = 0; i < h->member_count; i++) {
         if (h->members[i].id == member_id) {
@@ -162,7 +167,7 @@ bool vxc_health_is_silent(const struct vxc_health *h, uint64_t member_id)
 }
 
 /* These are released values of the status field "trouble": do not reword them. */
-void vxc_health_describe(const struct vxc_health *h, char *text, size_t size)
+void vxc_health_describe_disk_problems(const struct vxc_health *h, char *text, size_t size)
 {
     const char *space = h->full.reported ? "no space" : h->low.reported ? "little room" : "";
     char slow[64] = "";

@@ -76,7 +76,9 @@ struct vxc_health_sample {
     uint64_t state_stalled_ms; /* how long the state file has been unresponsive; 0 = responsive */
     int reader_pid;            /* the process with the oldest read transaction; 0 = none */
     uint64_t reader_txnid;     /* that transaction's id */
-    uint64_t pinned_bytes;   /* bytes that the reader pins; set only if vxc_health_wants_pinned() */
+    uint64_t
+        /* bytes that the reader pins; set only if vxc_health_should_measure_pinned_bytes() */
+        pinned_bytes;
     int reader_process;      /* the reader's pid as seen from here; 0 = in another container */
     const char *reader_name; /* the reader's program; "" = unknown */
     struct vxc_health_paging paging;
@@ -99,26 +101,26 @@ void vxc_health_free(struct vxc_health *health);                       /* accept
 
 /* Whether the reader has held one transaction long enough to be worth counting the bytes that it
  * pins. */
-bool vxc_health_wants_pinned(const struct vxc_health *health, int pid, uint64_t txnid,
-                             uint64_t now_ms);
+bool vxc_health_should_measure_pinned_bytes(const struct vxc_health *health, int pid,
+                                            uint64_t txnid, uint64_t now_ms);
 void vxc_health_evaluate(struct vxc_health *health, const struct vxc_health_sample *sample,
                          uint64_t now_ms);
 
 /* ---- for the status; a duration is 0 while its condition does not hold ---- */
 
 /* How long the disk has been full. */
-uint64_t vxc_health_full_ms(const struct vxc_health *health, uint64_t now_ms);
+uint64_t vxc_health_disk_full_ms(const struct vxc_health *health, uint64_t now_ms);
 /* How long log flushes have been slow or the state file unresponsive. */
-uint64_t vxc_health_slow_ms(const struct vxc_health *health, uint64_t now_ms);
+uint64_t vxc_health_disk_slow_ms(const struct vxc_health *health, uint64_t now_ms);
 /* How long the primary has delayed writes or failed to commit. */
 uint64_t vxc_health_write_delay_ms(const struct vxc_health *health, uint64_t now_ms);
 /* How long the working set has exceeded memory. */
 uint64_t vxc_health_paging_ms(const struct vxc_health *health, uint64_t now_ms);
 /* The tenant limit with the highest usage; known only on the primary. */
 const struct vxc_health_usage *vxc_health_fullest_limit(const struct vxc_health *health);
-bool vxc_health_is_silent(const struct vxc_health *health, uint64_t member_id);
+bool vxc_health_is_member_silent(const struct vxc_health *health, uint64_t member_id);
 /* Summarizes the disk's problems in a few words; "" = none. */
-void vxc_health_describe(const struct vxc_health *health, char *text, size_t size);
+void vxc_health_describe_disk_problems(const struct vxc_health *health, char *text, size_t size);
 
 /* ---- sampling ---- */
 

@@ -14,34 +14,34 @@ struct vxc_health {
     uint64_t no_space_total;
     uint64_t flush_us;         /* from the last sample */
     uint64_t state_stalled_ms; /* from the last sample */
-    struct vxc_episode full, slow, low;
-    struct vxc_episode leaderless;
-    struct vxc_episode limits[VXC_HEALTH_LIMITS_MAX];
+    struct vxc_debounced_condition full, slow, low;
+    struct vxc_debounced_condition leaderless;
+    struct vxc_debounced_condition limits[VXC_HEALTH_LIMITS_MAX];
     struct vxc_health_usage fullest_limit; /* from the last sample */
     int64_t wall_offset_ms;                /* wall clock minus monotonic clock */
     struct {
-        struct vxc_episode episode;
+        struct vxc_debounced_condition condition;
         int pid;
         uint64_t txnid;
         int process;
     } reader;
     struct {
-        struct vxc_episode episode;
+        struct vxc_debounced_condition condition;
         struct vxc_health_paging sample; /* taken at sampled_ms */
         uint64_t sampled_ms;
         uint64_t until_ms; /* when the paging condition ends, unless there are more disk reads */
     } paging;
-    struct vxc_episode write_delay;
+    struct vxc_debounced_condition write_delay;
     uint64_t commit_index; /* from the last sample */
     uint32_t member_count;
     struct vxc_health_peer {
         uint64_t id;
-        struct vxc_episode silence, lag;
+        struct vxc_debounced_condition silence, lag;
     } members[VXC_CONFIGURATION_MEMBERS_MAX];
     uint32_t site_count;
     struct {
         char name[VXC_SITE_TEXT_SIZE];
-        struct vxc_episode lag;
+        struct vxc_debounced_condition lag;
     } sites[VXC_CONFIGURATION_MEMBERS_MAX];
 };
 

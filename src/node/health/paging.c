@@ -23,7 +23,7 @@ enum {
 };
 
 /* The counters restart when a snapshot replaces the state. */
-static uint64_t increase(uint64_t before, uint64_t after)
+static uint64_t counter_increase(uint64_t before, uint64_t after)
 {
     return after - vxc_min_u64(before, after);
 }
@@ -32,9 +32,10 @@ void vxc_health_check_paging(struct vxc_health *h, const struct vxc_health_pagin
                              uint64_t now_ms)
 {
     const struct vxc_health_paging *before = &h->paging.sample;
-    const uint64_t reads = increase(before->reads_total, now->reads_total);
-    const uint64_t stalled_ms = increase(before->stalled_us_total, now->stalled_us_total) / 1000;
-    const uint64_t growth = increase(before->resident_bytes, now->resident_bytes);
+    const uint64_t reads = counter_increase(before->reads_total, now->reads_total);
+    const uint64_t stalled_ms =
+        counter_increase(before->stalled_us_total, now->stalled_us_total) / 1000;
+    const uint64_t growth = counter_increase(before->resident_bytes, now->resident_bytes);
 
     if (h->has_sample && now->resident_bytes != 0 && growth < reads * GROWTH_BYTES) {
         const uint64_t from_ms = vxc_max_u64(h->paging.until_ms, h->paging.sampled_ms);
@@ -42,12 +43,15 @@ void vxc_health_check_paging(struct vxc_health *h, const struct vxc_health_pagin
 
         h->paging.until_ms = vxc_min_u64(from_ms + added_ms, now_ms + AHEAD_MS_MAX);
     }
-    (void)vxc_episode_update(&h->paging.episode, h->paging.until_ms > now_ms, now_ms, 0, 0);
+    (void)vxc_debounced_condition_update(&h->paging.condition, h->paging.until_ms > now_ms, now_ms,
+                                         0, 0);
     h->paging.sample = *now;
     h->paging.sampled_ms = now_ms;
 }
 
 uint64_t vxc_health_paging_ms(const struct vxc_health *h, uint64_t now_ms)
 {
-    return h->paging.episode.seen ? vxc_episode_ms(&h->paging.episode, now_ms) : 0;
+    return h->paging.condition.seen
+               ? vxc_debounced_condition_duration_ms(&h->paging.condition, now_ms)
+               : 0;
 }

@@ -54,9 +54,9 @@ static struct vxc_health_paging sample_paging(const struct vxc_node *n, int stor
 
     vxc_table_stats(n->table, &table);
     return (struct vxc_health_paging){
-        .reads_total = table.stalls_total + vxc_machine_major_faults(storage_thread),
+        .reads_total = table.stalls_total + vxc_process_thread_major_faults(storage_thread),
         .stalled_us_total = table.stalled_us_total,
-        .resident_bytes = vxc_machine_memory_mapped(),
+        .resident_bytes = vxc_process_mapped_file_bytes(),
     };
 }
 
@@ -73,7 +73,7 @@ static void sample_state(const struct vxc_node *n, const struct vxc_health *heal
     }
     s->reader_pid = store.reader.pid;
     s->reader_txnid = store.reader.txnid;
-    if (vxc_health_wants_pinned(health, s->reader_pid, s->reader_txnid, now_ms)) {
+    if (vxc_health_should_measure_pinned_bytes(health, s->reader_pid, s->reader_txnid, now_ms)) {
         struct vxc_store_stats stats;
 
         vxc_store_stats(n->store, &stats);
@@ -98,7 +98,7 @@ static void sample_limits(const struct vxc_node *n, const struct vxc_replica_sta
         (struct vxc_health_usage){"unsynced_log", replica->unsynced_log_bytes, n->budget.log};
 }
 
-static void keep_fullest(void *data, const struct vxc_limit_view *view)
+static void keep_fullest_tenant_limit(void *data, const struct vxc_limit_view *view)
 {
     struct vxc_health_usage *b = data;
 
@@ -115,8 +115,8 @@ static void sample_writes(const struct vxc_node *n, const struct vxc_replica_sta
     s->has_uncommitted = replica->last_index > replica->commit_index;
     s->writes_wait =
         !vxc_replica_is_ready(n->replica) ||
-        vxc_admission_waits(vxc_replica_preview_write(n->replica, VXC_HEALTH_WRITE_BYTES));
-    vxc_gateway_each_limit(n->gateway, keep_fullest, &s->fullest_limit);
+        vxc_admission_is_wait(vxc_replica_preview_admission(n->replica, VXC_HEALTH_WRITE_BYTES));
+    vxc_gateway_each_limit(n->gateway, keep_fullest_tenant_limit, &s->fullest_limit);
 }
 
 static void sample_sites(const struct vxc_node *n, const struct vxc_replica_member *members,
@@ -186,7 +186,7 @@ static void take_sample(void *data)
         return; /* the node is starting or being freed */
     }
     /* Only on a local disk: other file systems may hang, or renumber their inodes. */
-    if (health->is_disk_local && vxc_identity_is_displaced(&n->identity)) {
+    if (health->is_disk_local && vxc_identity_was_moved_or_deleted(&n->identity)) {
         n->is_displaced = true;
         vxc_loop_wake(n->loop);
         return;
@@ -213,11 +213,11 @@ static void take_sample(void *data)
     }
     sample.wall_offset_ms = (int64_t)(n->clock->wall_us(n->clock->data) / 1000 - now_ms);
     if (sample.pinned_bytes > 0) {
-        sample.reader_process = vxc_store_reader_process(n->store, sample.reader_pid);
+        sample.reader_process = vxc_store_translate_reader_pid(n->store, sample.reader_pid);
         read_program_name(sample.reader_process, program, sizeof program);
         sample.reader_name = program;
     }
-    if (health->is_disk_local || sample.no_space || vxc_health_full_ms(health, now_ms) > 0) {
+    if (health->is_disk_local || sample.no_space || vxc_health_disk_full_ms(health, now_ms) > 0) {
         const struct vxc_health_volume volume = vxc_health_volume(n);
 
         sample.free_bytes = volume.free_bytes;

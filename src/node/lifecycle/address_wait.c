@@ -12,7 +12,7 @@
 enum { PROBE_INTERVAL_MS = 100 };
 
 /* Binding also detects an IPv6 address that is assigned but still tentative. */
-static bool is_missing(const char *host)
+static bool is_address_unassigned(const char *host)
 {
     const struct addrinfo hints = {.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_STREAM};
     struct addrinfo *address;
@@ -38,10 +38,10 @@ int vxc_node_await_addresses(struct vxc_node *n, uint64_t *wait_ms, struct vxc_e
     const char *host = n->options.host;
     struct vxc_endpoint admin;
 
-    if (host == NULL || !is_missing(host)) {
+    if (host == NULL || !is_address_unassigned(host)) {
         if (vxc_endpoint_parse(n->options.admin, strlen(n->options.admin), &admin) != 0 ||
-            !is_missing(admin.host)) {
-            vxc_node_enter(n, VXC_STATE_OPENING);
+            !is_address_unassigned(admin.host)) {
+            vxc_node_enter_state(n, VXC_STATE_OPENING);
             return 0;
         }
         option = "admin";
@@ -61,7 +61,7 @@ int vxc_node_await_addresses(struct vxc_node *n, uint64_t *wait_ms, struct vxc_e
     }
     if (n->start.missing != option) {
         n->start.missing = option;
-        vxc_probe_set_wait(&n->probe, "a network interface with the address ", host);
+        vxc_status_probe_set_startup_wait(&n->probe, "a network interface with the address ", host);
         vxc_logger_event(&n->logger, VXC_LOGGED_ADDRESS_AWAITED,
                          "option=%s address=%s timeout_ms=%" PRIu64, option, host,
                          n->start.deadline_ms - now_ms);

@@ -32,8 +32,8 @@ struct vxc_candidate {
 /* ---- DATA/discovery ---- */
 
 /* Leaves *record zeroed if the file does not exist. */
-static int load_record(const struct vxc_node *n, struct vxc_formation_record *record,
-                       struct vxc_error *err)
+static int load_discovery_record(const struct vxc_node *n, struct vxc_formation_record *record,
+                                 struct vxc_error *err)
 {
     uint8_t bytes[RECORD_SIZE_MAX];
     size_t size = sizeof bytes;
@@ -52,7 +52,7 @@ static int load_record(const struct vxc_node *n, struct vxc_formation_record *re
                                                       : "is corrupt");
 }
 
-static int save_record(const struct vxc_candidate *c, struct vxc_error *err)
+static int save_discovery_record(const struct vxc_candidate *c, struct vxc_error *err)
 {
     struct vxc_buffer bytes = {0};
     const int rv = vxc_formation_record_encode(&c->formation.record, &bytes) != 0
@@ -64,7 +64,7 @@ static int save_record(const struct vxc_candidate *c, struct vxc_error *err)
     return rv;
 }
 
-void vxc_node_forget_discovery(struct vxc_node *n)
+void vxc_node_delete_discovery_file(struct vxc_node *n)
 {
     char path[1200];
 
@@ -108,7 +108,7 @@ static void on_close(void *data, struct vxc_conn *conn, int code, const char *re
 
 static void fill_request(void *data, struct vxc_discovery_request *out)
 {
-    vxc_formation_request(&((const struct vxc_candidate *)data)->formation, out);
+    vxc_formation_fill_request(&((const struct vxc_candidate *)data)->formation, out);
 }
 
 static void respond(void *data, const struct vxc_discovery_request *request,
@@ -117,10 +117,10 @@ static void respond(void *data, const struct vxc_discovery_request *request,
     struct vxc_candidate *c = data;
 
     vxc_formation_on_request(&c->formation, request);
-    vxc_formation_respond(&c->formation, out);
+    vxc_formation_fill_response(&c->formation, out);
 }
 
-static void add_extra_addresses(void *data, struct vxc_cluster_spec *extra)
+static void add_extra_addresses(void *data, struct vxc_cluster_address_list *extra)
 {
     const struct vxc_candidate *c = data;
 
@@ -131,8 +131,8 @@ static void add_extra_addresses(void *data, struct vxc_cluster_spec *extra)
 /* ---- rounds ---- */
 
 /* A node that listens on all interfaces prefers the address at which --discover reached it. */
-static void find_own_address(struct vxc_candidate *c, const struct vxc_discovery_answer *answers,
-                             size_t count)
+static void find_own_address(struct vxc_candidate *c,
+                             const struct vxc_discovery_query_result *answers, size_t count)
 {
     bool spans_machines = false;
 
@@ -153,7 +153,7 @@ static void find_own_address(struct vxc_candidate *c, const struct vxc_discovery
 
 /* Logs why discovery is waiting. Rate-limited, because the reason changes quickly during a normal
  * start. */
-static void log_reason(struct vxc_candidate *c, uint64_t now_ms)
+static void log_discovery_wait_reason(struct vxc_candidate *c, uint64_t now_ms)
 {
     const bool is_new = strcmp(c->logged, c->formation.reason) != 0;
 
@@ -165,7 +165,8 @@ static void log_reason(struct vxc_candidate *c, uint64_t now_ms)
     }
 }
 
-static uint64_t on_round(void *data, const struct vxc_discovery_answer *answers, size_t count)
+static uint64_t on_discovery_round(void *data, const struct vxc_discovery_query_result *answers,
+                                   size_t count)
 {
     struct vxc_candidate *c = data;
     char before[sizeof c->formation.reason];
@@ -177,10 +178,10 @@ static uint64_t on_round(void *data, const struct vxc_discovery_answer *answers,
     find_own_address(c, answers, count);
     c->formation.is_listening = vxc_clock_ms(c->node->clock) < c->began_ms + c->listen_ms;
     if (vxc_formation_decide(&c->formation, answers, count) == VXC_FORMATION_WAIT) {
-        vxc_probe_set_wait(&c->node->probe, "discovery: ", c->formation.reason);
-        log_reason(c, vxc_clock_ms(c->node->clock));
+        vxc_status_probe_set_startup_wait(&c->node->probe, "discovery: ", c->formation.reason);
+        log_discovery_wait_reason(c, vxc_clock_ms(c->node->clock));
     } else {
-        (void)save_record(c, &c->failure); /* vxc_node_discover() checks c->failure */
+        (void)save_discovery_record(c, &c->failure); /* vxc_node_discover() checks c->failure */
     }
     c->pause_ms = strcmp(before, c->formation.reason) != 0
                       ? VXC_DISCOVERY_PAUSE_MS_MIN
@@ -188,7 +189,7 @@ static uint64_t on_round(void *data, const struct vxc_discovery_answer *answers,
     return c->pause_ms;
 }
 
-static int begin_rounds(struct vxc_candidate *c, struct vxc_error *err)
+static int start_discovery_rounds(struct vxc_candidate *c, struct vxc_error *err)
 {
     struct vxc_node *n = c->node;
     struct vxc_formation *f = &c->formation;
@@ -201,12 +202,13 @@ static int begin_rounds(struct vxc_candidate *c, struct vxc_error *err)
                                                 .request = fill_request,
                                                 .respond = respond,
                                                 .add_addresses = add_extra_addresses,
-                                                .on_round = on_round};
+                                                .on_round = on_discovery_round};
     int rv = 0;
 
     f->expect = (uint32_t)n->options.expect;
-    f->pinned_id = vxc_founding_pinned_id(&n->founding, c->pinned_id) ? c->pinned_id : NULL;
-    vxc_site_copy(f->site, vxc_slice_of_string(n->options.site));
+    f->pinned_id =
+        vxc_founding_configured_cluster_id(&n->founding, c->pinned_id) ? c->pinned_id : NULL;
+    vxc_site_name_copy(f->site, vxc_slice_of_string(n->options.site));
     c->began_ms = c->logged_ms = vxc_clock_ms(n->clock);
     c->listen_ms = n->secret.size > 0 ? VXC_DISCOVERY_LISTEN_MS : 0;
     while (f->run_id == 0) {
@@ -214,7 +216,7 @@ static int begin_rounds(struct vxc_candidate *c, struct vxc_error *err)
     }
     if (f->record.incarnation == 0) {
         f->record.incarnation = vxc_identity_new_incarnation();
-        rv = save_record(c, err);
+        rv = save_discovery_record(c, err);
     }
     rv = rv != 0 ? rv : vxc_node_listen(n, &conn_hooks, err);
     rv = rv != 0 ? rv : vxc_node_open_discovery(n, &hooks, err);
@@ -225,8 +227,9 @@ static int begin_rounds(struct vxc_candidate *c, struct vxc_error *err)
         /* a guessed address is used only as a last resort, after the first discovery round */
         find_own_address(c, NULL, 0);
     }
-    vxc_node_enter(n, VXC_STATE_DISCOVERING);
-    vxc_probe_set_wait(&n->probe, "discovery: resolving and contacting ", n->options.discover);
+    vxc_node_enter_state(n, VXC_STATE_DISCOVERING);
+    vxc_status_probe_set_startup_wait(&n->probe, "discovery: resolving and contacting ",
+                                      n->options.discover);
     return 0;
 }
 
@@ -268,14 +271,14 @@ static int claim_directory(struct vxc_node *n, struct vxc_error *err)
         n->logger.node_id = n->identity.node_id;
     }
     vxc_node_close_candidate(n);
-    rv = vxc_identity_claim(&n->identity, n->options.node_id, err);
+    rv = vxc_identity_register_start(&n->identity, n->options.node_id, err);
     if (rv == 0) {
-        vxc_node_enter(n, VXC_STATE_RECOVERING);
+        vxc_node_enter_state(n, VXC_STATE_RECOVERING);
     }
     return rv;
 }
 
-int vxc_node_identify(struct vxc_node *n, struct vxc_error *err)
+int vxc_node_determine_id(struct vxc_node *n, struct vxc_error *err)
 {
     const bool discovers = n->options.discover[0] != '\0';
     struct vxc_candidate *c = n->candidate = vxc_calloc(1, sizeof *c);
@@ -290,13 +293,13 @@ int vxc_node_identify(struct vxc_node *n, struct vxc_error *err)
 
         n->options.port = recorded != 0 ? recorded : VXC_DISCOVERY_PORT;
     }
-    rv = load_record(n, &c->formation.record, err);
-    rv = rv != 0 ? rv : vxc_config_discover(&n->options, &n->discover_names, err);
+    rv = load_discovery_record(n, &c->formation.record, err);
+    rv = rv != 0 ? rv : vxc_config_parse_discover_option(&n->options, &n->discover_names, err);
     if (rv != 0) {
         return rv;
     }
     return discovers && n->identity.fresh && c->formation.record.node_id == 0
-               ? begin_rounds(c, err)
+               ? start_discovery_rounds(c, err)
                : claim_directory(n, err);
 }
 
@@ -308,7 +311,7 @@ int vxc_node_discover(struct vxc_node *n, uint64_t *wait_ms, struct vxc_error *e
 
     *wait_ms = vxc_discovery_turn(n->discovery);
     vxc_listener_flush(n->listener);
-    vxc_node_turn_tls(n);
+    vxc_node_reload_tls_if_due(n);
     if (c->failure.code != 0) {
         return vxc_error_set(err, c->failure.code, "%s", c->failure.text);
     }

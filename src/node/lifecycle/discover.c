@@ -67,7 +67,7 @@ static void fill_request(void *data, struct vxc_discovery_request *out)
  * within an election timeout, so a follower trusts its connections only while it has a primary. */
 static void track_primary(struct vxc_node *n)
 {
-    struct vxc_discovery_reuse *reuse = &n->discovery_reuse;
+    struct vxc_discovery_response_cache_state *reuse = &n->discovery_reuse;
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
     const uint32_t count = vxc_cluster_members(n->cluster, members);
     const uint64_t id = vxc_cluster_primary(n->cluster);
@@ -88,7 +88,7 @@ static void track_primary(struct vxc_node *n)
 
 /* Whether this node is a standby that the primary may promote. Only the primary knows the intended
  * topology before it is stored. */
-static bool may_fill_vacancy(const struct vxc_node *n)
+static bool may_be_promoted_to_voter(const struct vxc_node *n)
 {
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
     const uint32_t count = vxc_cluster_members(n->cluster, members);
@@ -102,7 +102,8 @@ static bool may_fill_vacancy(const struct vxc_node *n)
 }
 
 /* The member that responded; 0 = none. A release without discovery returns only an error. */
-static uint64_t member_of(const struct vxc_node *n, const struct vxc_discovery_answer *answer)
+static uint64_t responding_member_id(const struct vxc_node *n,
+                                     const struct vxc_discovery_query_result *answer)
 {
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
     const uint32_t count = vxc_cluster_members(n->cluster, members);
@@ -125,11 +126,11 @@ static uint64_t member_of(const struct vxc_node *n, const struct vxc_discovery_a
 }
 
 /* Whether a response is reusable: while a member stays connected, its process is the same. */
-static bool is_current(void *data, const struct vxc_discovery_answer *answer)
+static bool is_response_reusable(void *data, const struct vxc_discovery_query_result *answer)
 {
     const struct vxc_node *n = data;
-    const struct vxc_discovery_reuse *reuse = &n->discovery_reuse;
-    const uint64_t id = member_of(n, answer);
+    const struct vxc_discovery_response_cache_state *reuse = &n->discovery_reuse;
+    const uint64_t id = responding_member_id(n, answer);
 
     if (id == 0 || !vxc_node_has_replica(n) || answer->queried_ms < reuse->since_ms ||
         reuse->primary_id == 0 || strcmp(answer->address, reuse->recheck_address) == 0) {
@@ -138,16 +139,17 @@ static bool is_current(void *data, const struct vxc_discovery_answer *answer)
     if (id == n->options.node_id) {
         return answer->response.run_id == n->run_id;
     }
-    return vxc_cluster_connected_ms(n->cluster, id) < answer->queried_ms &&
-           !(id == reuse->primary_id && may_fill_vacancy(n));
+    return vxc_cluster_connected_since_ms(n->cluster, id) < answer->queried_ms &&
+           !(id == reuse->primary_id && may_be_promoted_to_voter(n));
 }
 
 /* A member's second address, such as a proxy's, can move to another node unnoticed. So the
  * addresses are polled again in rotation, in a different order on each member. */
-static void schedule_recheck(struct vxc_node *n, const struct vxc_discovery_answer *answers,
-                             size_t count, uint64_t members)
+static void schedule_address_recheck(struct vxc_node *n,
+                                     const struct vxc_discovery_query_result *answers, size_t count,
+                                     uint64_t members)
 {
-    struct vxc_discovery_reuse *reuse = &n->discovery_reuse;
+    struct vxc_discovery_response_cache_state *reuse = &n->discovery_reuse;
     const uint64_t now_ms = vxc_clock_ms(n->clock);
 
     reuse->recheck_address[0] = '\0';
@@ -166,7 +168,7 @@ static void schedule_recheck(struct vxc_node *n, const struct vxc_discovery_answ
 
 /* --discover may lack members. A standby needs the primary for its promotion, and an empty node at
  * the address of a member has to learn that this cluster exists. */
-static void add_extra_addresses(void *data, struct vxc_cluster_spec *extra)
+static void add_extra_addresses(void *data, struct vxc_cluster_address_list *extra)
 {
     struct vxc_node *n = data;
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
@@ -189,7 +191,7 @@ static void respond(void *data, const struct vxc_discovery_request *request,
                     struct vxc_discovery_response *out)
 {
     struct vxc_node *n = data;
-    const struct vxc_enrollment enrollment = {
+    const struct vxc_enrollment_context enrollment = {
         .replica = n->replica,
         .fsm = n->fsm,
         .logger = &n->logger,
@@ -204,10 +206,11 @@ static void respond(void *data, const struct vxc_discovery_request *request,
     out->run_id = n->run_id;
     out->node_id = n->options.node_id;
     out->has_cluster_id = copy_cluster_id(n, out->cluster_id);
-    vxc_enroll(&enrollment, request, out);
+    vxc_enroll_discovered_node(&enrollment, request, out);
 }
 
-static uint64_t on_round(void *data, const struct vxc_discovery_answer *answers, size_t count)
+static uint64_t on_discovery_round(void *data, const struct vxc_discovery_query_result *answers,
+                                   size_t count)
 {
     struct vxc_node *n = data;
     uint64_t members;
@@ -223,12 +226,13 @@ static uint64_t on_round(void *data, const struct vxc_discovery_answer *answers,
         if (answers[i].error.code != 0 || !r->has_cluster_id) {
             lists_non_members = true;
         } else if (!answers[i].is_referral || r->is_primary) {
-            vxc_cluster_discovered(n->cluster, r->node_id, r->cluster_id, answers[i].address);
+            vxc_cluster_on_node_discovered(n->cluster, r->node_id, r->cluster_id,
+                                           answers[i].address);
             n->discover_misses_cluster = n->discover_misses_cluster && answers[i].is_referral;
         }
     }
-    vxc_cluster_count(n->cluster, &members, &connected);
-    schedule_recheck(n, answers, count, members);
+    vxc_cluster_count_members_and_links(n->cluster, &members, &connected);
+    schedule_address_recheck(n, answers, count, members);
     return lists_non_members || is_standby(n) || connected + 1 < members
                ? VXC_DISCOVERY_PAUSE_MS_MAX
                : VXC_DISCOVERY_IDLE_MS;
@@ -240,8 +244,8 @@ int vxc_node_open_member_discovery(struct vxc_node *n, struct vxc_error *err)
                                                 .request = fill_request,
                                                 .respond = respond,
                                                 .add_addresses = add_extra_addresses,
-                                                .is_current = is_current,
-                                                .on_round = on_round};
+                                                .is_current = is_response_reusable,
+                                                .on_round = on_discovery_round};
 
     return vxc_node_open_discovery(n, &hooks, err);
 }

@@ -17,7 +17,7 @@
 struct vxc_node;
 
 /* Determines whether a member reuses discovery responses from earlier rounds. */
-struct vxc_discovery_reuse {
+struct vxc_discovery_response_cache_state {
     uint64_t primary_id; /* the primary at the start of the discovery round; 0 = none, or silent */
     uint64_t since_ms;   /* responses from before this time must not be reused */
     uint64_t recheck_ms; /* when to poll one address unconditionally; 0 = not scheduled */
@@ -29,13 +29,13 @@ struct vxc_discovery_reuse {
 /* ---- candidate.c ---- */
 
 /* Ends VXC_STATE_OPENING: claims the locked directory for the node's id, or starts discovery. */
-int vxc_node_identify(struct vxc_node *node, struct vxc_error *err);
+int vxc_node_determine_id(struct vxc_node *node, struct vxc_error *err);
 /* Runs one turn in VXC_STATE_DISCOVERING. VXC_ECANCELED: the node was stopped. */
 int vxc_node_discover(struct vxc_node *node, uint64_t *wait_ms, struct vxc_error *err);
 /* Closes the candidate and its listener, if there is one. */
 void vxc_node_close_candidate(struct vxc_node *node);
 /* Deletes DATA/discovery, once the vote file has the cluster id. */
-void vxc_node_forget_discovery(struct vxc_node *node);
+void vxc_node_delete_discovery_file(struct vxc_node *node);
 
 /* ---- discover.c ---- */
 

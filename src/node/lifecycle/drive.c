@@ -14,11 +14,12 @@
 
 /* ---- one turn of the loop ---- */
 
-void vxc_node_enter(struct vxc_node *n, enum vxc_state state)
+void vxc_node_enter_state(struct vxc_node *n, enum vxc_lifecycle_state state)
 {
-    vxc_check(vxc_state_may_enter(n->state, state));
-    vxc_logger_event(&n->logger, VXC_LOGGED_STATE_ENTERED, "state=%s", vxc_state_name(state));
-    vxc_probe_set_wait(&n->probe, NULL, NULL);
+    vxc_check(vxc_lifecycle_transition_is_allowed(n->state, state));
+    vxc_logger_event(&n->logger, VXC_LOGGED_STATE_ENTERED, "state=%s",
+                     vxc_lifecycle_state_name(state));
+    vxc_status_probe_set_startup_wait(&n->probe, NULL, NULL);
     n->state = state;
 }
 
@@ -26,10 +27,10 @@ void vxc_node_enter(struct vxc_node *n, enum vxc_state state)
  * stored vote, so it stops before it can vote again. */
 static bool has_failed(struct vxc_node *n)
 {
-    const struct vxc_error *refused = vxc_cluster_refused(n->cluster);
+    const struct vxc_error *refused = vxc_cluster_own_refusal_error(n->cluster);
     struct vxc_error err = {0};
 
-    vxc_node_record_fence(n);
+    vxc_node_record_failover_removal(n);
     if (n->is_displaced) {
         (void)vxc_error_set(&err, VXC_ENOTFOUND,
                             "the data directory %.250s was moved or deleted while the node was "
@@ -43,7 +44,7 @@ static bool has_failed(struct vxc_node *n)
     } else if (refused != NULL) {
         err = *refused;
     } else if (!n->vote_bound && vxc_node_has_replica(n) &&
-               vxc_node_bind_vote(n, &err) == VXC_ENOSPC) {
+               vxc_node_bind_vote_to_cluster_id(n, &err) == VXC_ENOSPC) {
         return false; /* retried in the next turn */
     }
     if (err.code != 0) {
@@ -55,7 +56,7 @@ static bool has_failed(struct vxc_node *n)
 }
 
 /* The part of a turn that needs the state. */
-static uint64_t turn_replica(struct vxc_node *n)
+static uint64_t run_replica_turn(struct vxc_node *n)
 {
     uint64_t wait_ms;
 
@@ -63,32 +64,32 @@ static uint64_t turn_replica(struct vxc_node *n)
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_turn(n->replica));
     vxc_node_warn_about_auth(n);
     vxc_node_log_failover(n);
-    vxc_node_log_format(n);
-    return vxc_min_u64(wait_ms, vxc_node_turn_memory(n));
+    vxc_node_log_format_migration(n);
+    return vxc_min_u64(wait_ms, vxc_node_manage_memory(n));
 }
 
 /* Submits, applies and responds to the requests that were read in this turn. */
-static uint64_t turn_started(struct vxc_node *n)
+static uint64_t run_turn_of_started_node(struct vxc_node *n)
 {
     uint64_t wait_ms;
 
     vxc_mailbox_dispatch(n->mailbox);
     wait_ms = vxc_gateway_turn(n->gateway);
     if (vxc_node_has_replica(n)) {
-        wait_ms = vxc_min_u64(wait_ms, turn_replica(n));
+        wait_ms = vxc_min_u64(wait_ms, run_replica_turn(n));
     }
-    wait_ms = vxc_min_u64(wait_ms, vxc_node_turn_endpoint(n));
-    wait_ms = vxc_min_u64(wait_ms, vxc_node_turn_transfers(n));
+    wait_ms = vxc_min_u64(wait_ms, vxc_node_maintain_endpoint_file(n));
+    wait_ms = vxc_min_u64(wait_ms, vxc_node_advance_snapshot_transfers(n));
     wait_ms = vxc_min_u64(wait_ms, vxc_discovery_turn(n->discovery));
     wait_ms = vxc_min_u64(wait_ms, vxc_cluster_turn(n->cluster));
-    vxc_listener_set_reading(n->listener,
-                             vxc_node_accepts_requests(n) && !vxc_gateway_is_full(n->gateway));
+    vxc_listener_set_reading(n->listener, vxc_node_accepts_requests(n) &&
+                                              !vxc_gateway_exceeds_inflight_budget(n->gateway));
     wait_ms = vxc_min_u64(wait_ms, vxc_gateway_end_turn(n->gateway));
     vxc_listener_flush(n->listener);
-    vxc_node_turn_tls(n);
-    vxc_backups_turn(n->backups);
-    if (has_failed(n) || vxc_node_stop_turn(n, &wait_ms)) {
-        vxc_node_enter(n, VXC_STATE_STOPPED);
+    vxc_node_reload_tls_if_due(n);
+    vxc_backups_on_turn(n->backups);
+    if (has_failed(n) || vxc_node_advance_shutdown(n, &wait_ms)) {
+        vxc_node_enter_state(n, VXC_STATE_STOPPED);
         vxc_backups_cancel(n->backups);
         vxc_loop_stop(n->loop);
     }
@@ -98,7 +99,8 @@ static uint64_t turn_started(struct vxc_node *n)
 uint64_t vxc_node_on_turn(void *data)
 {
     struct vxc_node *n = data;
-    const uint64_t wait_ms = vxc_node_is_started(n) ? turn_started(n) : vxc_node_turn_starting(n);
+    const uint64_t wait_ms =
+        vxc_node_is_started(n) ? run_turn_of_started_node(n) : vxc_node_advance_startup(n);
 
     if (VXC_INVARIANTS) {
         vxc_node_invariant(n);
@@ -108,12 +110,12 @@ uint64_t vxc_node_on_turn(void *data)
 
 /* ---- running on a thread ---- */
 
-bool vxc_node_is_inherited(const struct vxc_node *n)
+bool vxc_node_is_in_forked_child(const struct vxc_node *n)
 {
     return n->pid != 0 && n->pid != getpid();
 }
 
-void vxc_pipe_guard_begin(struct vxc_pipe_guard *guard)
+void vxc_sigpipe_guard_begin(struct vxc_sigpipe_guard *guard)
 {
     sigset_t pending;
     sigset_t pipe;
@@ -125,7 +127,7 @@ void vxc_pipe_guard_begin(struct vxc_pipe_guard *guard)
     (void)pthread_sigmask(SIG_BLOCK, &pipe, &guard->before);
 }
 
-void vxc_pipe_guard_end(const struct vxc_pipe_guard *guard)
+void vxc_sigpipe_guard_end(const struct vxc_sigpipe_guard *guard)
 {
     const struct timespec now = {0};
     sigset_t pipe;
@@ -140,23 +142,23 @@ void vxc_pipe_guard_end(const struct vxc_pipe_guard *guard)
 
 static void drive(struct vxc_node *n)
 {
-    struct vxc_pipe_guard guard;
+    struct vxc_sigpipe_guard guard;
 
-    vxc_pipe_guard_begin(&guard);
+    vxc_sigpipe_guard_begin(&guard);
     vxc_mailbox_set_driver(n->mailbox);
-    vxc_probe_set_driver(&n->probe);
+    vxc_status_probe_set_driver_thread(&n->probe);
     if (n->state != VXC_STATE_STOPPED) {
         vxc_loop_run(n->loop);
     }
     vxc_snapshot_jobs_cancel_save(
         n->snapshots); /* release snapshot waiters now, not when the node is freed */
     vxc_mailbox_end_run(n->mailbox);
-    vxc_pipe_guard_end(&guard);
+    vxc_sigpipe_guard_end(&guard);
 }
 
 int vxc_node_run(struct vxc_node *n)
 {
-    if (!vxc_node_is_started(n) || vxc_node_is_inherited(n) || n->dispatching ||
+    if (!vxc_node_is_started(n) || vxc_node_is_in_forked_child(n) || n->dispatching ||
         !vxc_mailbox_begin_run(n->mailbox)) {
         return VXC_EINVAL;
     }
@@ -177,7 +179,7 @@ int vxc_node_spawn(struct vxc_node *n, struct vxc_error *err)
 {
     int rv;
 
-    if (vxc_node_is_inherited(n)) {
+    if (vxc_node_is_in_forked_child(n)) {
         return vxc_error_set(err, VXC_EINVAL,
                              "the node belongs to the parent process; start it after the fork");
     }
@@ -198,7 +200,7 @@ int vxc_node_spawn(struct vxc_node *n, struct vxc_error *err)
 
 void vxc_node_join(struct vxc_node *n)
 {
-    if (n->spawned && !vxc_node_is_inherited(n)) {
+    if (n->spawned && !vxc_node_is_in_forked_child(n)) {
         (void)pthread_join(n->thread, NULL); /* cannot fail for our own thread */
         n->spawned = false;
     }
@@ -218,20 +220,20 @@ int vxc_node_timeout_ms(struct vxc_node *n)
 
 bool vxc_node_dispatch(struct vxc_node *n)
 {
-    struct vxc_pipe_guard guard;
+    struct vxc_sigpipe_guard guard;
 
-    if (vxc_node_is_inherited(n)) {
+    if (vxc_node_is_in_forked_child(n)) {
         return false;
     }
     vxc_check(!n->dispatching); /* not from a callback */
     if (!vxc_node_is_started(n) || n->state == VXC_STATE_STOPPED) {
         return false;
     }
-    vxc_probe_set_driver(&n->probe);
+    vxc_status_probe_set_driver_thread(&n->probe);
     n->dispatching = true;
-    vxc_pipe_guard_begin(&guard);
+    vxc_sigpipe_guard_begin(&guard);
     vxc_loop_dispatch(n->loop);
-    vxc_pipe_guard_end(&guard);
+    vxc_sigpipe_guard_end(&guard);
     n->dispatching = false;
     if (n->state == VXC_STATE_STOPPED) {
         vxc_snapshot_jobs_cancel_save(n->snapshots);
@@ -288,7 +290,7 @@ static void sweep_timeouts(void *data)
         vxc_loop_wake(n->loop); /* the next turn sends the proposals */
     }
     vxc_gateway_stats(n->gateway, &stats);
-    silent = vxc_listener_silent_total(n->listener) + stats.sessions_silent_total;
+    silent = vxc_listener_timed_out_total(n->listener) + stats.sessions_silent_total;
     sweep->expired = silent - n->timeouts_reported;
     n->timeouts_reported = silent;
 }

@@ -11,13 +11,13 @@ enum { QUOTED_LIST_MAX = 120 };
 
 /* ---- the options ---- */
 
-bool vxc_founding_lists_members(const struct vxc_founding *f)
+bool vxc_founding_lists_members(const struct vxc_founding_inputs *f)
 {
     return f->spec.count > 0 && f->spec.members[0].id != 0;
 }
 
 /* Sorted by id, so that all founders write the same entry 1. */
-static void listed_members(const struct vxc_founding *f, struct vxc_configuration *members)
+static void listed_members(const struct vxc_founding_inputs *f, struct vxc_configuration *members)
 {
     memset(members, 0, sizeof *members);
     for (uint32_t i = 0; i < f->spec.count; i++) {
@@ -31,12 +31,12 @@ static void listed_members(const struct vxc_founding *f, struct vxc_configuratio
     }
 }
 
-static bool is_pinned(const struct vxc_founding *f)
+static bool has_cluster_id_option(const struct vxc_founding_inputs *f)
 {
     return f->options->cluster_id[0] != '\0';
 }
 
-static bool options_name_peers(const struct vxc_founding *f)
+static bool options_name_peers(const struct vxc_founding_inputs *f)
 {
     const bool lists_only_itself =
         f->spec.count == 1 && f->spec.members[0].id == f->options->node_id;
@@ -47,26 +47,27 @@ static bool options_name_peers(const struct vxc_founding *f)
 
 /* ---- the cluster id ---- */
 
-const uint8_t *vxc_founding_cluster_id(const struct vxc_founding *f)
+const uint8_t *vxc_founding_cluster_id(const struct vxc_founding_inputs *f)
 {
     return f->stored.has_cluster_id ? f->stored.cluster_id
            : f->is_discovered       ? f->discovered_id
                                     : NULL;
 }
 
-bool vxc_founding_pinned_id(const struct vxc_founding *f, uint8_t id[VXC_CLUSTER_ID_SIZE])
+bool vxc_founding_configured_cluster_id(const struct vxc_founding_inputs *f,
+                                        uint8_t id[VXC_CLUSTER_ID_SIZE])
 {
     /* fails only if the option is empty */
     return vxc_cluster_parse_id(f->options->cluster_id, id, NULL) == 0;
 }
 
-int vxc_founding_check_pin(const struct vxc_founding *f, struct vxc_error *err)
+int vxc_founding_check_cluster_id_option(const struct vxc_founding_inputs *f, struct vxc_error *err)
 {
     const uint8_t *id = vxc_founding_cluster_id(f);
     uint8_t pinned[VXC_CLUSTER_ID_SIZE];
     char text[VXC_CLUSTER_ID_TEXT_SIZE];
 
-    if (id == NULL || !vxc_founding_pinned_id(f, pinned) ||
+    if (id == NULL || !vxc_founding_configured_cluster_id(f, pinned) ||
         memcmp(pinned, id, sizeof pinned) == 0) {
         return 0;
     }
@@ -83,7 +84,8 @@ int vxc_founding_check_pin(const struct vxc_founding *f, struct vxc_error *err)
 }
 
 /* A node that has --cluster-id but no stored id can only get its data from other members. */
-static int check_pin_without_id(const struct vxc_founding *f, struct vxc_error *err)
+static int check_cluster_id_is_obtainable(const struct vxc_founding_inputs *f,
+                                          struct vxc_error *err)
 {
     const struct vxc_configuration *stored = &f->stored.members;
     const bool has_others = stored->count > 0
@@ -102,14 +104,14 @@ static int check_pin_without_id(const struct vxc_founding *f, struct vxc_error *
 
 /* ---- the members ---- */
 
-bool vxc_founding_has_gained_peers(const struct vxc_founding *f)
+bool vxc_founding_options_now_name_peers(const struct vxc_founding_inputs *f)
 {
     return f->founded_s != 0 && f->restored_index == 0 && !f->knows_peers && options_name_peers(f);
 }
 
-bool vxc_founding_must_discard(const struct vxc_founding *f)
+bool vxc_founding_must_discard_storage(const struct vxc_founding_inputs *f)
 {
-    const struct vxc_stored *s = &f->stored;
+    const struct vxc_storage_summary *s = &f->stored;
     struct vxc_configuration listed;
 
     if (f->is_repairing || f->spec.count == 0 || s->members_index != 1 || s->last_index != 1 ||
@@ -117,21 +119,21 @@ bool vxc_founding_must_discard(const struct vxc_founding *f)
         return false;
     }
     listed_members(f, &listed);
-    return !vxc_founding_lists_members(f) || is_pinned(f) ||
+    return !vxc_founding_lists_members(f) || has_cluster_id_option(f) ||
            !vxc_member_ids_equal(&s->members, &listed);
 }
 
 /* Whether the node has had no other member since it was founded or restored. A cluster that a
  * site failover has reduced to one member restarts with its old options. */
-static bool has_always_been_single(const struct vxc_founding *f)
+static bool has_always_been_single(const struct vxc_founding_inputs *f)
 {
     return f->stored.members.count == 1 &&
            (f->stored.members_index == 1 || f->stored.members_index <= f->restored_index ||
             VXC_PLANTED(shrunk_cluster_rejected));
 }
 
-static int reject_restored(const struct vxc_founding *f, const char *stored, const char *listed,
-                           struct vxc_error *err)
+static int reject_restored_member_mismatch(const struct vxc_founding_inputs *f, const char *stored,
+                                           const char *listed, struct vxc_error *err)
 {
     const char *list = f->options->initial_cluster;
 
@@ -146,8 +148,9 @@ static int reject_restored(const struct vxc_founding *f, const char *stored, con
 }
 
 /* Decides whether an --initial-cluster that differs from the stored members is an error. */
-static int check_list(const struct vxc_founding *f, const struct vxc_configuration *listed,
-                      struct vxc_error *err)
+static int check_differing_initial_cluster(const struct vxc_founding_inputs *f,
+                                           const struct vxc_configuration *listed,
+                                           struct vxc_error *err)
 {
     char stored_ids[VXC_MEMBER_IDS_TEXT_SIZE];
     char listed_ids[VXC_MEMBER_IDS_TEXT_SIZE];
@@ -158,7 +161,7 @@ static int check_list(const struct vxc_founding *f, const struct vxc_configurati
      * must still be able to restart. */
     if (f->restored_index != 0 &&
         (has_always_been_single(f) || f->stored.last_index <= f->restored_index)) {
-        return reject_restored(f, stored_ids, listed_ids, err);
+        return reject_restored_member_mismatch(f, stored_ids, listed_ids, err);
     }
     if (has_always_been_single(f)) {
         return vxc_error_set(
@@ -179,8 +182,8 @@ static int check_list(const struct vxc_founding *f, const struct vxc_configurati
     return 0;
 }
 
-static int check_spec(const struct vxc_founding *f, struct vxc_founding_plan *plan,
-                      struct vxc_error *err)
+static int check_options_match_stored_members(const struct vxc_founding_inputs *f,
+                                              struct vxc_founding_plan *plan, struct vxc_error *err)
 {
     struct vxc_configuration listed;
 
@@ -191,7 +194,7 @@ static int check_spec(const struct vxc_founding *f, struct vxc_founding_plan *pl
     listed_members(f, &listed);
     plan->ignores_spec = !vxc_member_ids_equal(&f->stored.members, &listed);
     if (vxc_founding_lists_members(f)) {
-        return plan->ignores_spec ? check_list(f, &listed, err) : 0;
+        return plan->ignores_spec ? check_differing_initial_cluster(f, &listed, err) : 0;
     }
     if (has_always_been_single(f)) {
         return vxc_error_set(
@@ -206,8 +209,8 @@ static int check_spec(const struct vxc_founding *f, struct vxc_founding_plan *pl
 
 /* ---- the plan ---- */
 
-static void plan_probation(const struct vxc_founding *f, uint64_t now_s,
-                           struct vxc_founding_plan *plan)
+static void plan_new_single_node_probation(const struct vxc_founding_inputs *f, uint64_t now_s,
+                                           struct vxc_founding_plan *plan)
 {
     const struct vxc_config *o = f->options;
 
@@ -227,14 +230,14 @@ static void plan_probation(const struct vxc_founding *f, uint64_t now_s,
                          (f->stored.is_empty || f->stored.has_cluster_id);
 }
 
-int vxc_founding_decide(const struct vxc_founding *f, uint64_t now_s,
+int vxc_founding_decide(const struct vxc_founding_inputs *f, uint64_t now_s,
                         struct vxc_founding_plan *plan, struct vxc_error *err)
 {
     const struct vxc_config *o = f->options;
     const bool has_id = vxc_founding_cluster_id(f) != NULL;
     int rv;
 
-    *plan = (struct vxc_founding_plan){.awaits_cluster = is_pinned(f) && !has_id};
+    *plan = (struct vxc_founding_plan){.awaits_cluster = has_cluster_id_option(f) && !has_id};
     /* The options may name no peers although the data directory does. */
     if (o->peers_refusal != NULL && f->stored.members.count > 1) {
         return vxc_error_set(err, VXC_EINVAL, "%s belongs to a cluster of several members: %s",
@@ -254,21 +257,22 @@ int vxc_founding_decide(const struct vxc_founding *f, uint64_t now_s,
                              "restart the node with an empty data directory",
                              o->data);
     }
-    plan_probation(f, now_s, plan);
-    rv = check_spec(f, plan, err);
+    plan_new_single_node_probation(f, now_s, plan);
+    rv = check_options_match_stored_members(f, plan, err);
     return rv != 0                ? rv
-           : plan->awaits_cluster ? check_pin_without_id(f, err)
-                                  : vxc_founding_check_pin(f, err);
+           : plan->awaits_cluster ? check_cluster_id_is_obtainable(f, err)
+                                  : vxc_founding_check_cluster_id_option(f, err);
 }
 
-void vxc_founding_configure(const struct vxc_founding *f, struct vxc_configuration *initial,
-                            struct vxc_replica_options *options)
+void vxc_founding_set_replica_options(const struct vxc_founding_inputs *f,
+                                      struct vxc_configuration *initial,
+                                      struct vxc_replica_options *options)
 {
     const bool is_listed = vxc_founding_lists_members(f);
 
     listed_members(f, initial);
     options->initial = is_listed ? initial : NULL;
-    options->joins = (is_pinned(f) && vxc_founding_cluster_id(f) == NULL) ||
+    options->joins = (has_cluster_id_option(f) && vxc_founding_cluster_id(f) == NULL) ||
                      ((f->spec.count > 0 || f->is_discovered) && !is_listed);
     options->cluster_id = f->is_discovered ? f->discovered_id : NULL;
 }

@@ -19,12 +19,12 @@
 #include "node/config/config.h"
 #include "node/data/stored.h"
 
-struct vxc_founding {
-    const struct vxc_config *options; /* borrowed */
-    struct vxc_cluster_spec spec;     /* --initial-cluster, --join or the discovered founders */
-    bool is_discovered;               /* DATA/discovery has the id of the cluster */
+struct vxc_founding_inputs {
+    const struct vxc_config *options;     /* borrowed */
+    struct vxc_cluster_address_list spec; /* --initial-cluster, --join or the discovered founders */
+    bool is_discovered;                   /* DATA/discovery has the id of the cluster */
     uint8_t discovered_id[VXC_CLUSTER_ID_SIZE];
-    struct vxc_stored stored;
+    struct vxc_storage_summary stored;
     bool is_repairing;       /* the state is lost */
     bool knows_peers;        /* DATA/peers is not empty */
     uint64_t restored_index; /* of the first entry after a restore; 0 = not restored */
@@ -42,30 +42,33 @@ struct vxc_founding_plan {
 };
 
 /* The id of the node's cluster; NULL = it has none yet. */
-const uint8_t *vxc_founding_cluster_id(const struct vxc_founding *f);
+const uint8_t *vxc_founding_cluster_id(const struct vxc_founding_inputs *f);
 /* The id in --cluster-id; false = not set. */
-bool vxc_founding_pinned_id(const struct vxc_founding *f, uint8_t id[VXC_CLUSTER_ID_SIZE]);
+bool vxc_founding_configured_cluster_id(const struct vxc_founding_inputs *f,
+                                        uint8_t id[VXC_CLUSTER_ID_SIZE]);
 /* Whether `spec` lists founders, as opposed to addresses to join or nothing. */
-bool vxc_founding_lists_members(const struct vxc_founding *f);
+bool vxc_founding_lists_members(const struct vxc_founding_inputs *f);
 
 /* True if the node founded its cluster because its options named no peers, and now they do. It then
  * starts as an empty node, provided that the cluster is unused. Does not need `stored`. */
-bool vxc_founding_has_gained_peers(const struct vxc_founding *f);
+bool vxc_founding_options_now_name_peers(const struct vxc_founding_inputs *f);
 
 /* True if the log and the state must be deleted first. A founder that has neither voted nor
  * received an entry has made no commitment in Raft. It drops log entry 1 when the operator corrects
  * the list, or changes to --join or --cluster-id. */
-bool vxc_founding_must_discard(const struct vxc_founding *f);
+bool vxc_founding_must_discard_storage(const struct vxc_founding_inputs *f);
 
 /* VXC_EINVAL: the directory contradicts the options; VXC_EFOREIGN: it contradicts --cluster-id. */
-int vxc_founding_decide(const struct vxc_founding *f, uint64_t now_s,
+int vxc_founding_decide(const struct vxc_founding_inputs *f, uint64_t now_s,
                         struct vxc_founding_plan *plan, struct vxc_error *err);
 /* VXC_EFOREIGN: the cluster id differs from --cluster-id. */
-int vxc_founding_check_pin(const struct vxc_founding *f, struct vxc_error *err);
+int vxc_founding_check_cluster_id_option(const struct vxc_founding_inputs *f,
+                                         struct vxc_error *err);
 
 /* Configures whether a replica with an empty directory founds or joins a cluster. *options borrows
  * *initial and *f. */
-void vxc_founding_configure(const struct vxc_founding *f, struct vxc_configuration *initial,
-                            struct vxc_replica_options *options);
+void vxc_founding_set_replica_options(const struct vxc_founding_inputs *f,
+                                      struct vxc_configuration *initial,
+                                      struct vxc_replica_options *options);
 
 #endif

@@ -19,31 +19,31 @@ static int send_to_peer(void *data, uint64_t peer, const struct vxc_message *mes
     return vxc_cluster_send(((struct vxc_node *)data)->cluster, peer, message);
 }
 
-static bool is_full(void *data, uint64_t peer)
+static bool is_peer_send_buffer_full(void *data, uint64_t peer)
 {
-    return vxc_cluster_is_full(((struct vxc_node *)data)->cluster, peer);
+    return vxc_cluster_is_send_buffer_full(((struct vxc_node *)data)->cluster, peer);
 }
 
-static bool is_receiving(void *data, uint64_t peer)
+static bool is_receiving_from_peer(void *data, uint64_t peer)
 {
-    return vxc_cluster_is_receiving(((struct vxc_node *)data)->cluster, peer);
+    return vxc_cluster_has_partial_frame_from(((struct vxc_node *)data)->cluster, peer);
 }
 
-void vxc_node_on_snapshot_wanted(void *data, uint64_t peer)
+void vxc_node_on_peer_needs_snapshot(void *data, uint64_t peer)
 {
     struct vxc_node *n = data;
 
     if (n->snapshot_sender != NULL) { /* vxc_node_free() frees the sender before the replica */
-        vxc_snapshot_sender_on_wanted(n->snapshot_sender, peer);
+        vxc_snapshot_sender_on_peer_behind(n->snapshot_sender, peer);
     }
     vxc_loop_wake(n->loop);
 }
 
-void vxc_node_on_install(void *data, uint64_t peer, const struct vxc_log_base *base)
+void vxc_node_on_snapshot_offered(void *data, uint64_t peer, const struct vxc_log_base *base)
 {
     struct vxc_node *n = data;
 
-    vxc_installer_offer(&n->installer, n->options.node_id, peer, base);
+    vxc_installer_on_snapshot_offered(&n->installer, n->options.node_id, peer, base);
     vxc_loop_wake(n->loop);
 }
 
@@ -82,11 +82,12 @@ static bool defer_same_site_request(struct vxc_node *n, uint64_t peer, uint64_t 
         if (!vxc_cluster_is_remote(n->cluster, n->installer.source.primary)) {
             return false;
         }
-        m.peer_image_bytes.offset = vxc_fetch_activity(n->fetch);
-        m.peer_image_bytes.code = n->installer.phase == VXC_INSTALLER_FETCHING &&
-                                          vxc_fetch_source_on_request(&n->installer.source, peer)
-                                      ? VXC_EBUSY
-                                      : VXC_ENOTFOUND;
+        m.peer_image_bytes.offset = vxc_fetch_progress_counter(n->fetch);
+        m.peer_image_bytes.code =
+            n->installer.phase == VXC_INSTALLER_FETCHING &&
+                    vxc_fetch_source_should_peer_wait(&n->installer.source, peer)
+                ? VXC_EBUSY
+                : VXC_ENOTFOUND;
     } else if (is_catching_up(n, index)) {
         m.peer_image_bytes.offset = vxc_fsm_applied_index(n->fsm);
         m.peer_image_bytes.code = VXC_EBUSY;
@@ -111,7 +112,7 @@ void vxc_node_on_snapshot_message(void *data, uint64_t peer, const struct vxc_me
 
 /* ---- opening and closing ---- */
 
-int vxc_node_open_transfers(struct vxc_node *n, struct vxc_error *err)
+int vxc_node_open_snapshot_transfers(struct vxc_node *n, struct vxc_error *err)
 {
     char path[1200];
     struct vxc_snapshot_sender_options sender = {.directory = path,
@@ -122,14 +123,14 @@ int vxc_node_open_transfers(struct vxc_node *n, struct vxc_error *err)
                                                      n->options.log_retention_mib * VXC_MIB,
                                                  .data = n,
                                                  .send = send_to_peer,
-                                                 .is_full = is_full};
+                                                 .is_full = is_peer_send_buffer_full};
     struct vxc_fetch_options fetch = {.directory = path,
                                       .clock = n->clock,
                                       .logger = &n->logger,
                                       .data = n,
                                       .send = send_to_peer,
                                       .on_corrupt = vxc_node_on_corrupt_snapshot,
-                                      .is_receiving = is_receiving};
+                                      .is_receiving = is_receiving_from_peer};
     int rv;
 
     vxc_identity_path(&n->identity, "outgoing", path);
@@ -138,7 +139,7 @@ int vxc_node_open_transfers(struct vxc_node *n, struct vxc_error *err)
     return rv != 0 ? rv : vxc_fetch_create(&fetch, &n->fetch, err);
 }
 
-void vxc_node_close_transfers(struct vxc_node *n)
+void vxc_node_close_snapshot_transfers(struct vxc_node *n)
 {
     vxc_snapshot_sender_free(n->snapshot_sender);
     vxc_fetch_free(n->fetch);
@@ -152,7 +153,7 @@ static void close_replica_and_storage(struct vxc_node *n)
 {
     if (vxc_node_has_replica(n)) {
         vxc_snapshot_sender_set_replica(n->snapshot_sender, NULL, NULL, NULL, NULL);
-        vxc_snapshot_jobs_attach(n->snapshots, NULL, NULL, NULL);
+        vxc_snapshot_jobs_set_state(n->snapshots, NULL, NULL, NULL);
         vxc_node_stop_replica(n);
         vxc_gateway_set_replica(n->gateway, NULL, NULL);
     }
@@ -171,7 +172,7 @@ static void restart_replica(struct vxc_node *n)
     rv = vxc_install_finish(n->identity.path, n->options.node_id, NULL, &installed, &err);
     rv = rv != 0 ? rv : vxc_node_open_storage(n, false, &err);
     rv = rv != 0 ? rv : vxc_node_start_replica(n, &err);
-    rv = rv != 0 ? rv : vxc_node_bind_vote(n, &err);
+    rv = rv != 0 ? rv : vxc_node_bind_vote_to_cluster_id(n, &err);
     if (rv == VXC_ECORRUPT) {
         vxc_fatal_corruption("cannot reopen the state: %s", err.text);
     }
@@ -198,8 +199,8 @@ static bool start_repair(struct vxc_node *n)
     struct vxc_error ignored = {0};
 
     return vxc_node_open_log(n, &ignored) == 0 &&
-           vxc_stored_read(n->log, n->vote, NULL, &n->founding.stored, &ignored) == 0 &&
-           vxc_installer_repair(&n->installer, n->options.node_id, &n->founding.stored);
+           vxc_storage_summary_read(n->log, n->vote, NULL, &n->founding.stored, &ignored) == 0 &&
+           vxc_installer_start_repair(&n->installer, n->options.node_id, &n->founding.stored);
 }
 
 int vxc_node_begin_repair(struct vxc_node *n, struct vxc_error *err)
@@ -233,20 +234,20 @@ static void repair_divergence(struct vxc_node *n)
 
 /* ---- disk space ---- */
 
-static bool old_state_blocks_snapshot(struct vxc_node *n)
+static bool should_discard_state_for_space(struct vxc_node *n)
 {
-    struct vxc_installer_space space = {
+    struct vxc_installer_disk_usage space = {
         .is_remote = vxc_cluster_is_remote(n->cluster, n->installer.source.primary),
         .has_diverged = vxc_replica_has_diverged(n->replica),
-        .free_bytes = vxc_capacity_of(n->identity.path).free,
+        .free_bytes = vxc_capacity_of_file_system(n->identity.path).free,
         .needed_bytes = vxc_fetch_state_bytes(n->fetch)};
     struct vxc_store_stats stats;
-    struct vxc_stored stored;
+    struct vxc_storage_summary stored;
     struct vxc_error ignored;
 
     vxc_store_stats(n->store, &stats);
     space.state_bytes = stats.file_bytes;
-    return vxc_stored_read(n->log, n->vote, NULL, &stored, &ignored) == 0 &&
+    return vxc_storage_summary_read(n->log, n->vote, NULL, &stored, &ignored) == 0 &&
            vxc_installer_can_repair(&stored.members, n->options.node_id) &&
            vxc_installer_discards_state(&space);
 }
@@ -257,12 +258,12 @@ static bool free_space(struct vxc_node *n)
 {
     struct vxc_error err = {0};
 
-    if (vxc_node_discard_corrupt(n)) {
+    if (vxc_node_delete_quarantined_states(n)) {
         (void)snprintf(n->corruption_report.moved_to, sizeof n->corruption_report.moved_to, "none");
         vxc_logger_event(&n->logger, VXC_LOGGED_STATE_DISCARDED, "why=%s", "corrupt");
         return true;
     }
-    if (n->state != VXC_STATE_INSTALLING || !old_state_blocks_snapshot(n)) {
+    if (n->state != VXC_STATE_INSTALLING || !should_discard_state_for_space(n)) {
         return false;
     }
     n->corruption_report = (struct vxc_corruption_report){0};
@@ -277,12 +278,12 @@ static bool free_space(struct vxc_node *n)
 
 /* ---- the installer's steps ---- */
 
-static int write_plan(struct vxc_node *n, struct vxc_error *err)
+static int write_install_plan(struct vxc_node *n, struct vxc_error *err)
 {
     const struct vxc_snapshot_metadata *snapshot = vxc_fetch_metadata(n->fetch);
     const bool has_diverged =
         n->state == VXC_STATE_INSTALLING && vxc_replica_has_diverged(n->replica);
-    struct vxc_install install = {
+    struct vxc_install_intent install = {
         .base = {.index = snapshot->applied_index,
                  .term = snapshot->applied_term,
                  .configuration_index = snapshot->configuration_index,
@@ -294,13 +295,13 @@ static int write_plan(struct vxc_node *n, struct vxc_error *err)
         rv = vxc_node_save_lost_writes(n, snapshot->applied_term, err);
     }
     memcpy(install.cluster_id, snapshot->cluster_id, sizeof install.cluster_id);
-    return rv != 0 ? rv : vxc_install_plan(n->identity.path, &install, NULL, err);
+    return rv != 0 ? rv : vxc_install_write_intent(n->identity.path, &install, NULL, err);
 }
 
 static void install(struct vxc_node *n)
 {
     struct vxc_error err = {0};
-    const int rv = write_plan(n, &err);
+    const int rv = write_install_plan(n, &err);
 
     if (rv == 0) {
         restart_replica(n);
@@ -321,15 +322,15 @@ static void begin_fetch(struct vxc_node *n)
     const uint8_t *id = vxc_node_cluster_id(n);
     uint8_t pinned[VXC_CLUSTER_ID_SIZE];
 
-    vxc_fetch_begin(n->fetch, i->source.current, i->index,
-                    i->source.current == i->source.primary ? 0 : i->term,
-                    id == NULL && vxc_founding_pinned_id(&n->founding, pinned) ? pinned : id);
+    vxc_fetch_begin(
+        n->fetch, i->source.current, i->index, i->source.current == i->source.primary ? 0 : i->term,
+        id == NULL && vxc_founding_configured_cluster_id(&n->founding, pinned) ? pinned : id);
 }
 
 /* Whether the snapshot may come from a member of this site instead of the remote primary. The
  * offered term must be of the current epoch; otherwise it cannot show that the member's snapshot
  * has not diverged. */
-static bool may_fetch_in_site(const struct vxc_node *n)
+static bool may_fetch_from_same_site(const struct vxc_node *n)
 {
     struct vxc_replica_status status;
 
@@ -339,30 +340,30 @@ static bool may_fetch_in_site(const struct vxc_node *n)
            vxc_terms_share_epoch(n->installer.term, status.term);
 }
 
-static void observe(struct vxc_node *n, struct vxc_installer_view *v)
+static void collect_installer_inputs(struct vxc_node *n, struct vxc_installer_inputs *v)
 {
     bool is_complete = true;
 
-    *v = (struct vxc_installer_view){.now_ms = vxc_clock_ms(n->clock),
-                                     .fetch = vxc_fetch_state(n->fetch),
-                                     .fetch_error = vxc_fetch_error(n->fetch)->code};
+    *v = (struct vxc_installer_inputs){.now_ms = vxc_clock_ms(n->clock),
+                                       .fetch = vxc_fetch_state(n->fetch),
+                                       .fetch_error = vxc_fetch_error(n->fetch)->code};
     if (n->state == VXC_STATE_REPAIRING) {
-        v->peer_count = vxc_cluster_connected(n->cluster, v->peers);
+        v->peer_count = vxc_cluster_list_connected_peers(n->cluster, v->peers);
         return;
     }
     v->awaits_snapshot = vxc_replica_awaits_snapshot(n->replica);
-    if (v->fetch == VXC_FETCH_NONE && may_fetch_in_site(n)) {
-        v->peer_count = vxc_cluster_neighbors(n->cluster, v->peers, &is_complete);
+    if (v->fetch == VXC_FETCH_NONE && may_fetch_from_same_site(n)) {
+        v->peer_count = vxc_cluster_list_peers_in_own_site(n->cluster, v->peers, &is_complete);
     }
     v->expects_peers = !is_complete;
 }
 
 /* Carries out one step; returns ms until the next one. */
-static uint64_t turn_installer(struct vxc_node *n)
+static uint64_t run_installer_step(struct vxc_node *n)
 {
-    struct vxc_installer_view view;
+    struct vxc_installer_inputs view;
 
-    observe(n, &view);
+    collect_installer_inputs(n, &view);
     if (view.fetch == VXC_FETCH_FAILED && view.fetch_error == VXC_ENOSPC && free_space(n)) {
         vxc_fetch_end(n->fetch);
         return 0;
@@ -396,12 +397,12 @@ static uint64_t turn_installer(struct vxc_node *n)
 
 static void sync_state_with_installer(struct vxc_node *n)
 {
-    if (n->state != vxc_installer_state(&n->installer)) {
-        vxc_node_enter(n, vxc_installer_state(&n->installer));
+    if (n->state != vxc_installer_required_node_state(&n->installer)) {
+        vxc_node_enter_state(n, vxc_installer_required_node_state(&n->installer));
     }
 }
 
-uint64_t vxc_node_turn_transfers(struct vxc_node *n)
+uint64_t vxc_node_advance_snapshot_transfers(struct vxc_node *n)
 {
     uint64_t wait_ms = vxc_snapshot_sender_turn(n->snapshot_sender);
 
@@ -414,7 +415,7 @@ uint64_t vxc_node_turn_transfers(struct vxc_node *n)
     sync_state_with_installer(n);
     wait_ms = vxc_min_u64(wait_ms, vxc_fetch_turn(n->fetch));
     if (n->state != VXC_STATE_SERVING) {
-        wait_ms = vxc_min_u64(wait_ms, turn_installer(n));
+        wait_ms = vxc_min_u64(wait_ms, run_installer_step(n));
         sync_state_with_installer(n);
     }
     return wait_ms;

@@ -16,7 +16,8 @@ bool vxc_installer_can_repair(const struct vxc_configuration *members, uint64_t 
     return vxc_configuration_voters(members) > 0 && !vxc_configuration_sole_voter(members, self);
 }
 
-bool vxc_installer_repair(struct vxc_installer *i, uint64_t self, const struct vxc_stored *stored)
+bool vxc_installer_start_repair(struct vxc_installer *i, uint64_t self,
+                                const struct vxc_storage_summary *stored)
 {
     if (!vxc_installer_can_repair(&stored->members, self)) {
         return false;
@@ -28,7 +29,7 @@ bool vxc_installer_repair(struct vxc_installer *i, uint64_t self, const struct v
 }
 
 /* Round robin by id, including members that the log does not list yet. 0 = none. */
-static uint64_t next_peer(const struct vxc_installer_view *v, uint64_t previous)
+static uint64_t next_peer(const struct vxc_installer_inputs *v, uint64_t previous)
 {
     uint64_t next = 0;
 
@@ -41,7 +42,7 @@ static uint64_t next_peer(const struct vxc_installer_view *v, uint64_t previous)
 }
 
 static enum vxc_installer_action continue_repair(struct vxc_installer *i,
-                                                 const struct vxc_installer_view *v)
+                                                 const struct vxc_installer_inputs *v)
 {
     if (v->fetch == VXC_FETCH_READY) {
         return VXC_INSTALLER_INSTALL;
@@ -59,8 +60,8 @@ static enum vxc_installer_action continue_repair(struct vxc_installer *i,
 
 /* ---- installation ---- */
 
-void vxc_installer_offer(struct vxc_installer *i, uint64_t self, uint64_t primary,
-                         const struct vxc_log_base *base)
+void vxc_installer_on_snapshot_offered(struct vxc_installer *i, uint64_t self, uint64_t primary,
+                                       const struct vxc_log_base *base)
 {
     *i = (struct vxc_installer){
         .phase = VXC_INSTALLER_PENDING, .index = base->index, .term = base->term};
@@ -68,7 +69,7 @@ void vxc_installer_offer(struct vxc_installer *i, uint64_t self, uint64_t primar
 }
 
 static enum vxc_installer_action continue_fetch(struct vxc_installer *i,
-                                                const struct vxc_installer_view *v)
+                                                const struct vxc_installer_inputs *v)
 {
     const uint64_t elapsed_ms = v->now_ms - i->begun_ms;
 
@@ -97,7 +98,7 @@ static enum vxc_installer_action continue_fetch(struct vxc_installer *i,
 }
 
 enum vxc_installer_action vxc_installer_next(struct vxc_installer *i,
-                                             const struct vxc_installer_view *v)
+                                             const struct vxc_installer_inputs *v)
 {
     if (i->phase == VXC_INSTALLER_REPAIRING) {
         return continue_repair(i, v);
@@ -121,7 +122,7 @@ enum vxc_installer_action vxc_installer_next(struct vxc_installer *i,
     return continue_fetch(i, v);
 }
 
-bool vxc_installer_discards_state(const struct vxc_installer_space *s)
+bool vxc_installer_discards_state(const struct vxc_installer_disk_usage *s)
 {
     const uint64_t needed = s->needed_bytes + s->needed_bytes / 16 + VXC_DISK_FLOOR_BYTES;
 
@@ -129,7 +130,7 @@ bool vxc_installer_discards_state(const struct vxc_installer_space *s)
            s->free_bytes + s->state_bytes >= needed;
 }
 
-enum vxc_state vxc_installer_state(const struct vxc_installer *i)
+enum vxc_lifecycle_state vxc_installer_required_node_state(const struct vxc_installer *i)
 {
     return i->phase == VXC_INSTALLER_IDLE        ? VXC_STATE_SERVING
            : i->phase == VXC_INSTALLER_REPAIRING ? VXC_STATE_REPAIRING
@@ -145,6 +146,6 @@ int vxc_installer_keeps_log(const struct vxc_log *log, bool has_diverged,
         return vxc_error_set(err, VXC_ECONFLICT,
                              "the snapshot has entries that a site failover did not keep");
     }
-    *keeps = !has_diverged && vxc_install_keeps_log(log, base);
+    *keeps = !has_diverged && vxc_install_can_keep_log(log, base);
     return 0;
 }

@@ -32,13 +32,13 @@ enum vxc_installer_phase {
 struct vxc_installer {
     enum vxc_installer_phase phase;
     uint64_t index, term; /* the snapshot must reach at least this entry; term 0 in a repair */
-    struct vxc_fetch_source source; /* in a repair, only `current` is used */
-    uint64_t begun_ms;              /* start of the current attempt */
-    uint64_t due_ms;                /* start of the next attempt */
+    struct vxc_fetch_source_selector source; /* in a repair, only `current` is used */
+    uint64_t begun_ms;                       /* start of the current attempt */
+    uint64_t due_ms;                         /* start of the next attempt */
 };
 
 /* The node's current observations. */
-struct vxc_installer_view {
+struct vxc_installer_inputs {
     uint64_t now_ms;
     bool awaits_snapshot; /* the replica is waiting for a snapshot */
     enum vxc_fetch_state fetch;
@@ -59,23 +59,23 @@ enum vxc_installer_action {
 };
 
 /* The replica of node `self` waits for a snapshot that `primary` has offered. */
-void vxc_installer_offer(struct vxc_installer *installer, uint64_t self, uint64_t primary,
-                         const struct vxc_log_base *base);
+void vxc_installer_on_snapshot_offered(struct vxc_installer *installer, uint64_t self,
+                                       uint64_t primary, const struct vxc_log_base *base);
 
 /* Whether a voter other than `self` has all the committed entries. `members` need not list `self`:
  * it may predate the addition of a new member, and the peers reject a removed one. */
 bool vxc_installer_can_repair(const struct vxc_configuration *members, uint64_t self);
 /* Starts a repair if that is possible. */
-bool vxc_installer_repair(struct vxc_installer *installer, uint64_t self,
-                          const struct vxc_stored *stored);
+bool vxc_installer_start_repair(struct vxc_installer *installer, uint64_t self,
+                                const struct vxc_storage_summary *stored);
 
 /* The next step. Call it again after carrying out any step but VXC_INSTALLER_WAIT. Zero the
  * installer whenever a replica starts. */
 enum vxc_installer_action vxc_installer_next(struct vxc_installer *installer,
-                                             const struct vxc_installer_view *view);
+                                             const struct vxc_installer_inputs *view);
 
 /* The disk usage of a member that has run out of space during an installation. */
-struct vxc_installer_space {
+struct vxc_installer_disk_usage {
     /* the primary is in another site; the log contradicts the primary's */
     bool is_remote, has_diverged;
     uint64_t free_bytes;
@@ -86,10 +86,10 @@ struct vxc_installer_space {
 /* Whether the member deletes its state and continues as in a repair. That loses nothing: a quorum
  * without this member has committed the offered entry. A remote or diverged member keeps its state,
  * which may be the only copy outside the active site. */
-bool vxc_installer_discards_state(const struct vxc_installer_space *space);
+bool vxc_installer_discards_state(const struct vxc_installer_disk_usage *space);
 
 /* The state in which a running node must be after a step: serving, installing or repairing. */
-enum vxc_state vxc_installer_state(const struct vxc_installer *installer);
+enum vxc_lifecycle_state vxc_installer_required_node_state(const struct vxc_installer *installer);
 
 /* Decides whether the log survives the installation of a snapshot that ends at `base`.
  * VXC_ECONFLICT: the snapshot must not be installed. */

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-static bool is_shutting_down(enum vxc_state state)
+static bool is_shutting_down(enum vxc_lifecycle_state state)
 {
     return state == VXC_STATE_STOPPING || state == VXC_STATE_STOPPED;
 }
@@ -49,7 +49,7 @@ static void check_cluster_id(const struct vxc_lifecycle_view *v)
     vxc_check(low != 0 || high != 0);
     vxc_check(v->fsm == NULL || !vxc_fsm_bootstrapped(v->fsm) ||
               memcmp(vxc_fsm_cluster_id(v->fsm), bound, sizeof bound) == 0);
-    vxc_check(!vxc_founding_pinned_id(v->founding, pinned) ||
+    vxc_check(!vxc_founding_configured_cluster_id(v->founding, pinned) ||
               memcmp(pinned, bound, sizeof bound) == 0);
 }
 

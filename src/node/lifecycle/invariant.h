@@ -7,8 +7,8 @@
 
 /* All pointers are borrowed; NULL = not open. */
 struct vxc_lifecycle_view {
-    enum vxc_state state;
-    const struct vxc_founding *founding;
+    enum vxc_lifecycle_state state;
+    const struct vxc_founding_inputs *founding;
     const struct vxc_installer *installer;
     enum vxc_fetch_state fetch;
     const struct vxc_log *log;

@@ -32,18 +32,18 @@ static bool is_stop_requested(const struct vxc_node *n)
  * listen for peers of an existing cluster. */
 static int serve(struct vxc_node *n, struct vxc_error *err)
 {
-    int rv = vxc_node_bind_vote(n, err);
+    int rv = vxc_node_bind_vote_to_cluster_id(n, err);
 
     rv = rv != 0 || n->start.plan.awaits_peers ? rv : vxc_node_open_network(n, err);
     if (rv != 0) {
         return rv;
     }
     vxc_node_attach_replica(n);
-    vxc_cluster_set_alone(n->cluster,
-                          n->start.plan.probation_s == 0
-                              ? 0
-                              : vxc_clock_ms(n->clock) + n->start.plan.probation_s * 1000);
-    vxc_node_enter(n, VXC_STATE_SERVING);
+    vxc_cluster_set_provisional_until(n->cluster, n->start.plan.probation_s == 0
+                                                      ? 0
+                                                      : vxc_clock_ms(n->clock) +
+                                                            n->start.plan.probation_s * 1000);
+    vxc_node_enter_state(n, VXC_STATE_SERVING);
     return 0;
 }
 
@@ -58,15 +58,15 @@ static int replay(struct vxc_node *n, uint64_t *wait_ms, struct vxc_error *err)
         /* Finish the log writes now: if the program drives the node much later, a write left in
          * flight would count as a slow disk. */
         vxc_log_sync(n->log);
-        vxc_replica_on_log(n->replica);
+        vxc_replica_on_log_fd_readable(n->replica);
         n->recovered_index = vxc_fsm_applied_index(n->fsm);
         return serve(n, err);
     }
     n->start.locked_turns = vxc_store_lock_holder(n->store) != 0 ? n->start.locked_turns + 1 : 0;
-    vxc_probe_set_wait(&n->probe,
-                       n->start.locked_turns >= REPLAY_LOCKED_TURNS ? "another process to release "
-                                                                    : NULL,
-                       "state/lock.mdb");
+    vxc_status_probe_set_startup_wait(
+        &n->probe,
+        n->start.locked_turns >= REPLAY_LOCKED_TURNS ? "another process to release " : NULL,
+        "state/lock.mdb");
     if (is_stop_requested(n) && n->start.locked_turns != 0) {
         return vxc_error_set(err, VXC_ECANCELED,
                              "%s/state: stopped while another process holds lock.mdb",
@@ -74,8 +74,8 @@ static int replay(struct vxc_node *n, uint64_t *wait_ms, struct vxc_error *err)
     }
     vxc_log_stats(n->log, &log);
     if (!log.no_space || vxc_replica_is_committing(n->replica) ||
-        vxc_fsm_work(n->fsm) != n->start.work) {
-        n->start.work = vxc_fsm_work(n->fsm);
+        vxc_fsm_work_done(n->fsm) != n->start.work) {
+        n->start.work = vxc_fsm_work_done(n->fsm);
         n->start.deadline_ms = vxc_clock_now_ms() + REPLAY_FULL_MS;
     } else if (vxc_clock_now_ms() >= n->start.deadline_ms) {
         return vxc_error_set(err, log.shortage,
@@ -93,7 +93,7 @@ static int start_replica(struct vxc_node *n, struct vxc_error *err)
     int rv;
 
     if (n->start.plan.founded_s != n->founding.founded_s) {
-        vxc_identity_write_alone(&n->identity, n->start.plan.founded_s);
+        vxc_identity_write_founded_alone_at(&n->identity, n->start.plan.founded_s);
     }
     rv = vxc_node_start_replica(n, err);
     if (rv != 0) {
@@ -104,7 +104,7 @@ static int start_replica(struct vxc_node *n, struct vxc_error *err)
         return serve(n, err);
     }
     n->start.deadline_ms = vxc_clock_now_ms() + REPLAY_FULL_MS;
-    vxc_node_enter(n, VXC_STATE_REPLAYING);
+    vxc_node_enter_state(n, VXC_STATE_REPLAYING);
     return 0;
 }
 
@@ -116,9 +116,9 @@ static int listen_for_peers(struct vxc_node *n, struct vxc_error *err)
 
     if (rv == 0) {
         vxc_gateway_set_replica(n->gateway, NULL, NULL);
-        vxc_cluster_set_alone(n->cluster, UINT64_MAX);
+        vxc_cluster_set_provisional_until(n->cluster, UINT64_MAX);
         n->start.deadline_ms = vxc_clock_ms(n->clock) + VXC_PROBATION_WAIT_MS;
-        vxc_node_enter(n, VXC_STATE_AWAITING_PEERS);
+        vxc_node_enter_state(n, VXC_STATE_AWAITING_PEERS);
     }
     return rv;
 }
@@ -128,7 +128,7 @@ static int await_peers(struct vxc_node *n, uint64_t *wait_ms, struct vxc_error *
     const uint64_t now_ms = vxc_clock_ms(n->clock);
     const uint64_t gateway_ms = vxc_gateway_turn(n->gateway);
     const uint64_t cluster_ms = vxc_cluster_turn(n->cluster);
-    const struct vxc_error *refused = vxc_cluster_refused(n->cluster);
+    const struct vxc_error *refused = vxc_cluster_own_refusal_error(n->cluster);
 
     (void)vxc_gateway_end_turn(n->gateway); /* the gateway only rejects requests in this state */
     vxc_listener_flush(n->listener);
@@ -158,18 +158,18 @@ static void read_founding_files(struct vxc_node *n)
     }
     vxc_identity_read_peers(&n->identity, peers, sizeof peers);
     n->founding.knows_peers = peers[0] != '\0';
-    n->founding.founded_s = vxc_identity_read_alone(&n->identity);
+    n->founding.founded_s = vxc_identity_read_founded_alone_at(&n->identity);
 }
 
-static int decide_founding(struct vxc_node *n, struct vxc_error *err)
+static int decide_found_or_join(struct vxc_node *n, struct vxc_error *err)
 {
-    const struct vxc_founding *f = &n->founding;
+    const struct vxc_founding_inputs *f = &n->founding;
     struct vxc_founding_plan *plan = &n->start.plan;
     int rv = 0;
 
     read_founding_files(n);
     n->founding.is_repairing = n->installer.phase == VXC_INSTALLER_REPAIRING;
-    if (vxc_founding_must_discard(f)) {
+    if (vxc_founding_must_discard_storage(f)) {
         rv = vxc_node_discard_storage(n, err);
     }
     rv = rv != 0 ? rv
@@ -215,10 +215,10 @@ static int recover(struct vxc_node *n, struct vxc_error *err)
     n->clock->random(n->clock->data, &random, sizeof random);
     n->run_id = n->identity.life << 32 | random;
     rv = rv != 0 ? rv : open_storage(n, err);
-    rv = rv != 0 ? rv : decide_founding(n, err);
+    rv = rv != 0 ? rv : decide_found_or_join(n, err);
     rv = rv != 0 ? rv : vxc_node_check_format(n, err);
     rv = rv != 0 ? rv : vxc_node_open_snapshots(n, err);
-    rv = rv != 0 ? rv : vxc_node_open_transfers(n, err);
+    rv = rv != 0 ? rv : vxc_node_open_snapshot_transfers(n, err);
     rv = rv != 0 ? rv : vxc_health_start(n, err);
     rv = rv != 0 ? rv : vxc_backups_start(n, err);
     rv = rv != 0 ? rv : vxc_node_create_gateway(n, err);
@@ -230,18 +230,18 @@ static int recover(struct vxc_node *n, struct vxc_error *err)
     }
     rv = vxc_node_open_network(n, err);
     if (rv == 0) {
-        vxc_node_enter(n, VXC_STATE_REPAIRING);
+        vxc_node_enter_state(n, VXC_STATE_REPAIRING);
     }
     return rv;
 }
 
 /* ---- opening ---- */
 
-static int discard_if_unused(struct vxc_node *n, struct vxc_error *err)
+static int discard_cluster_if_unused(struct vxc_node *n, struct vxc_error *err)
 {
     read_founding_files(n);
-    return vxc_founding_has_gained_peers(&n->founding) && vxc_node_is_unused(n)
-               ? vxc_node_discard_cluster(n, err)
+    return vxc_founding_options_now_name_peers(&n->founding) && vxc_node_is_unused(n)
+               ? vxc_node_discard_unused_cluster(n, err)
                : 0;
 }
 
@@ -250,17 +250,17 @@ static int open_directory(struct vxc_node *n, struct vxc_error *err)
     int rv = vxc_identity_lock(n->options.data, &n->identity, err);
 
     atomic_store(&n->has_path, true);
-    rv = rv != 0 ? rv : vxc_node_check_fence(n, err);
+    rv = rv != 0 ? rv : vxc_node_check_failover_removal(n, err);
     rv = rv != 0 ? rv : vxc_node_await_pending_writes(n, err);
-    rv = rv != 0 ? rv : discard_if_unused(n, err);
-    return rv != 0 ? rv : vxc_node_identify(n, err);
+    rv = rv != 0 ? rv : discard_cluster_if_unused(n, err);
+    return rv != 0 ? rv : vxc_node_determine_id(n, err);
 }
 
-static int prepare(struct vxc_node *n, struct vxc_error *err)
+static int check_startup_prerequisites(struct vxc_node *n, struct vxc_error *err)
 {
     int rv = vxc_config_check_own_address(&n->options, &n->founding.spec, err);
 
-    rv = rv != 0 ? rv : vxc_store_check_lmdb(err);
+    rv = rv != 0 ? rv : vxc_store_check_lmdb_version(err);
     rv = rv != 0 ? rv : vxc_config_resolve_paths(&n->options, err);
     if (rv == 0 && strlen(n->options.data) >= sizeof n->identity.path) {
         return vxc_error_set(
@@ -284,8 +284,8 @@ static void explain_corruption(struct vxc_node *n, struct vxc_error *err)
     vxc_node_record_corruption(n, VXC_CORRUPTION_LOG);
     if ((n->store == NULL ||
          vxc_configuration_decode(vxc_store_meta(n->store)->configuration, &members) != 0) &&
-        (n->log == NULL ||
-         vxc_stored_members(n->log, vxc_log_last_index(n->log), &members, &index, NULL) != 0)) {
+        (n->log == NULL || vxc_storage_summary_read_members(n->log, vxc_log_last_index(n->log),
+                                                            &members, &index, NULL) != 0)) {
         return;
     }
     if (vxc_installer_can_repair(&members, n->options.node_id)) {
@@ -300,7 +300,7 @@ static void explain_corruption(struct vxc_node *n, struct vxc_error *err)
     }
 }
 
-static int run_state(struct vxc_node *n, uint64_t *wait_ms, struct vxc_error *err)
+static int run_current_startup_state(struct vxc_node *n, uint64_t *wait_ms, struct vxc_error *err)
 {
     switch (atomic_load(&n->state)) {
     case VXC_STATE_AWAITING_ADDRESS:
@@ -318,21 +318,21 @@ static int run_state(struct vxc_node *n, uint64_t *wait_ms, struct vxc_error *er
     }
 }
 
-uint64_t vxc_node_turn_starting(struct vxc_node *n)
+uint64_t vxc_node_advance_startup(struct vxc_node *n)
 {
-    const enum vxc_state state = n->state;
+    const enum vxc_lifecycle_state state = n->state;
     uint64_t wait_ms = 0;
 
-    n->start.code = run_state(n, &wait_ms, n->start.err);
+    n->start.code = run_current_startup_state(n, &wait_ms, n->start.err);
     if (n->start.code == VXC_ECORRUPT && n->identity.lock_descriptor >= 0 &&
         !n->corruption_report.is_in_state) {
         explain_corruption(n, n->start.err);
     }
     if (n->start.code != 0) {
         vxc_node_close_candidate(n);
-        vxc_node_enter(n, VXC_STATE_START_FAILED);
+        vxc_node_enter_state(n, VXC_STATE_START_FAILED);
     }
-    if (!vxc_state_is_starting(n->state)) {
+    if (!vxc_lifecycle_state_is_starting(n->state)) {
         vxc_loop_stop(n->loop);
     }
     return n->state == state ? wait_ms : 0;
@@ -341,7 +341,7 @@ uint64_t vxc_node_turn_starting(struct vxc_node *n)
 int vxc_node_start(struct vxc_node *n, struct vxc_error *err)
 {
     struct vxc_error ignored;
-    struct vxc_pipe_guard guard;
+    struct vxc_sigpipe_guard guard;
 
     if (n->state != VXC_STATE_CREATED) {
         return vxc_error_set(err, VXC_EEXISTS, "a node can be started only once; create a new one");
@@ -349,22 +349,22 @@ int vxc_node_start(struct vxc_node *n, struct vxc_error *err)
     n->pid = getpid();
     vxc_node_init_budget(n);
     n->started_ns = n->clock->monotonic_ns(n->clock->data);
-    n->start.code = prepare(n, err);
+    n->start.code = check_startup_prerequisites(n, err);
     if (n->start.code != 0) {
-        vxc_node_enter(n, VXC_STATE_START_FAILED);
+        vxc_node_enter_state(n, VXC_STATE_START_FAILED);
         return n->start.code;
     }
     n->start.err = err != NULL ? err : &ignored;
     n->start.deadline_ms = vxc_clock_now_ms() + n->options.address_wait_ms;
-    vxc_node_enter(n, VXC_STATE_AWAITING_ADDRESS);
+    vxc_node_enter_state(n, VXC_STATE_AWAITING_ADDRESS);
     vxc_loop_on_turn(n->loop, vxc_node_on_turn, n);
-    vxc_pipe_guard_begin(&guard);
+    vxc_sigpipe_guard_begin(&guard);
     vxc_loop_run(n->loop);
-    vxc_pipe_guard_end(&guard);
+    vxc_sigpipe_guard_end(&guard);
     n->start.err = NULL;
     if (n->start.code == 0) {
         n->ready_ms = (n->clock->monotonic_ns(n->clock->data) - n->started_ns) / 1000000;
-        vxc_probe_set_driver(&n->probe);
+        vxc_status_probe_set_driver_thread(&n->probe);
     }
     return n->start.code;
 }

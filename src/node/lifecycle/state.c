@@ -23,22 +23,22 @@ static const struct {
     [VXC_STATE_STOPPED] = {"stopped", 0},
 };
 
-const char *vxc_state_name(enum vxc_state state)
+const char *vxc_lifecycle_state_name(enum vxc_lifecycle_state state)
 {
     return states[state].name;
 }
 
-bool vxc_state_is_started(enum vxc_state state)
+bool vxc_lifecycle_state_is_started(enum vxc_lifecycle_state state)
 {
     return state > VXC_STATE_START_FAILED;
 }
 
-bool vxc_state_is_starting(enum vxc_state state)
+bool vxc_lifecycle_state_is_starting(enum vxc_lifecycle_state state)
 {
     return state > VXC_STATE_CREATED && state < VXC_STATE_START_FAILED;
 }
 
-bool vxc_state_may_enter(enum vxc_state from, enum vxc_state to)
+bool vxc_lifecycle_transition_is_allowed(enum vxc_lifecycle_state from, enum vxc_lifecycle_state to)
 {
     return (states[from].successors >> to & 1) != 0;
 }

@@ -14,7 +14,7 @@
 
 #include <stdbool.h>
 
-enum vxc_state {
+enum vxc_lifecycle_state {
     VXC_STATE_CREATED,
     VXC_STATE_AWAITING_ADDRESS, /* until this machine has the listen addresses */
     VXC_STATE_OPENING,          /* locks the data directory and reads the node's identity */
@@ -32,11 +32,12 @@ enum vxc_state {
 };
 
 /* As in /readyz and the status. */
-const char *vxc_state_name(enum vxc_state state);
+const char *vxc_lifecycle_state_name(enum vxc_lifecycle_state state);
 /* Whether vxc_node_start() has succeeded. */
-bool vxc_state_is_started(enum vxc_state state);
+bool vxc_lifecycle_state_is_started(enum vxc_lifecycle_state state);
 /* Whether vxc_node_start() is running. */
-bool vxc_state_is_starting(enum vxc_state state);
-bool vxc_state_may_enter(enum vxc_state from, enum vxc_state to);
+bool vxc_lifecycle_state_is_starting(enum vxc_lifecycle_state state);
+bool vxc_lifecycle_transition_is_allowed(enum vxc_lifecycle_state from,
+                                         enum vxc_lifecycle_state to);
 
 #endif

@@ -19,7 +19,7 @@ enum {
     TURN_MS = 10,       /* longest wait between turns during shutdown */
 };
 
-static void enter_step(struct vxc_node *n, enum vxc_stop_step step)
+static void enter_shutdown_step(struct vxc_node *n, enum vxc_stop_step step)
 {
     n->stop.step = step;
     n->stop.since_ms = vxc_clock_ms(n->clock);
@@ -28,8 +28,8 @@ static void enter_step(struct vxc_node *n, enum vxc_stop_step step)
 
 static void begin_stop(struct vxc_node *n)
 {
-    vxc_node_enter(n, VXC_STATE_STOPPING);
-    enter_step(n, VXC_STOP_DRAINING);
+    vxc_node_enter_state(n, VXC_STATE_STOPPING);
+    enter_shutdown_step(n, VXC_STOP_DRAINING);
     n->stop.deadline_ms = n->stop.since_ms + STOP_MS;
     vxc_listener_stop(n->listener);
     vxc_gateway_announce_stop(n->gateway);
@@ -53,16 +53,16 @@ static void hand_over(struct vxc_node *n)
     const bool is_transferring = vxc_node_has_replica(n) && vxc_replica_is_primary(n->replica) &&
                                  vxc_replica_transfer(n->replica, 0, NULL) == 0;
 
-    vxc_gateway_close(n->gateway);
-    enter_step(n, is_transferring ? VXC_STOP_HANDOVER : VXC_STOP_REJECTING);
+    vxc_gateway_refuse_new_requests(n->gateway);
+    enter_shutdown_step(n, is_transferring ? VXC_STOP_HANDOVER : VXC_STOP_REJECTING);
 }
 
 /* Advances the current step. Returns true when the last one is complete. */
-static bool advance_step(struct vxc_node *n, uint64_t now_ms)
+static bool advance_shutdown_step(struct vxc_node *n, uint64_t now_ms)
 {
-    struct vxc_gateway_work work;
+    struct vxc_gateway_outstanding_work work;
 
-    vxc_gateway_work(n->gateway, &work);
+    vxc_gateway_outstanding_work(n->gateway, &work);
     switch (n->stop.step) {
     case VXC_STOP_NONE:
         return false;
@@ -73,7 +73,7 @@ static bool advance_step(struct vxc_node *n, uint64_t now_ms)
         return false;
     case VXC_STOP_HANDOVER:
         if (has_handed_over(n) || now_ms >= n->stop.since_ms + HANDOVER_MS) {
-            enter_step(n, VXC_STOP_REJECTING);
+            enter_shutdown_step(n, VXC_STOP_REJECTING);
         }
         return false;
     case VXC_STOP_REJECTING:
@@ -84,7 +84,7 @@ static bool advance_step(struct vxc_node *n, uint64_t now_ms)
     return true;
 }
 
-bool vxc_node_stop_turn(struct vxc_node *n, uint64_t *wait_ms)
+bool vxc_node_advance_shutdown(struct vxc_node *n, uint64_t *wait_ms)
 {
     const unsigned requested = atomic_load(&n->stops_requested);
     const unsigned new_requests = requested - n->stops_seen;
@@ -100,7 +100,7 @@ bool vxc_node_stop_turn(struct vxc_node *n, uint64_t *wait_ms)
         return false;
     }
     n->stop.turns++;
-    if (is_repeated || advance_step(n, now_ms) || now_ms >= n->stop.deadline_ms) {
+    if (is_repeated || advance_shutdown_step(n, now_ms) || now_ms >= n->stop.deadline_ms) {
         return true;
     }
     *wait_ms = n->stop.turns <= READ_TURNS_MIN ? 0 : *wait_ms < TURN_MS ? *wait_ms : TURN_MS;

@@ -7,7 +7,8 @@
 #include <limits.h>
 #include <poll.h>
 
-static int check_call(struct vxc_node *n, const struct vxc_request *request, struct vxc_error *err)
+static int validate_call(struct vxc_node *n, const struct vxc_request *request,
+                         struct vxc_error *err)
 {
     if (n == NULL || request == NULL) {
         return vxc_error_set(err, VXC_EINVAL, "the %s is NULL", n == NULL ? "node" : "request");
@@ -28,7 +29,8 @@ static int check_call(struct vxc_node *n, const struct vxc_request *request, str
 }
 
 /* Like vxc_local_client_wait(), but drives the node unless another thread does. */
-static bool wait_or_drive(struct vxc_node *n, struct vxc_local_client *client, uint64_t deadline_ms)
+static bool wait_or_run_node_loop(struct vxc_node *n, struct vxc_local_client *client,
+                                  uint64_t deadline_ms)
 {
     bool is_running = true;
 
@@ -65,7 +67,7 @@ static int send_and_wait(struct vxc_node *n, struct vxc_local_client *client,
                                   : vxc_local_client_limit_staleness(client, max_staleness_ms);
     const int number = vxc_local_client_add(client, request);
     const bool is_sent = vxc_local_client_send(client);
-    const bool is_done = wait_or_drive(
+    const bool is_done = wait_or_run_node_loop(
         n, client, timeout_ms < 0 ? UINT64_MAX : vxc_clock_now_ms() + (uint64_t)timeout_ms);
 
     if (vxc_local_client_take_reply(client, number, reply)) {
@@ -100,7 +102,7 @@ int vxc_node_call_within(struct vxc_node *n, const struct vxc_request *request,
     struct vxc_local_client *client = NULL;
     struct vxc_reply result = {.message = ""};
     struct vxc_error err = {0};
-    int rv = check_call(n, request, &err);
+    int rv = validate_call(n, request, &err);
 
     if (rv == 0 && (client = vxc_local_client_open(n, &program, NULL)) == NULL) {
         rv = vxc_error_set(&err, VXC_ENOMEM, "%s", vxc_strerror(VXC_ENOMEM));

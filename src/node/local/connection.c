@@ -95,7 +95,7 @@ static void on_frame(void *data, struct vxc_slice frame)
     c->options.on_frame(c->options.data, frame.data, frame.size);
 }
 
-static void on_can_feed(void *data)
+static void on_ready_for_input(void *data)
 {
     struct vxc_connection *c = data;
 
@@ -106,7 +106,7 @@ static void on_can_feed(void *data)
 
 /* Feeds the inbox to the listener's connection. Returns true if all of it was processed; otherwise
  * on_can_feed posts the message again. */
-static bool feed_inbox(struct vxc_connection *c)
+static bool pass_inbox_to_listener(struct vxc_connection *c)
 {
     struct vxc_buffer filled;
 
@@ -128,13 +128,13 @@ static bool feed_inbox(struct vxc_connection *c)
     return vxc_conn_is_reading(c->conn);
 }
 
-static void on_message(struct vxc_mailbox_message *message)
+static void on_mailbox_message(struct vxc_mailbox_message *message)
 {
     struct vxc_connection *c = (struct vxc_connection *)(void *)message;
     const struct vxc_conn_peer peer = {
         .data = c,
         .on_frame = on_frame,
-        .on_can_feed = on_can_feed,
+        .on_can_feed = on_ready_for_input,
         .on_close = on_close,
         .acts_as = c->user,
         .certificate = c->peer_certificate == NULL ? NULL : &c->peer_certificate->details,
@@ -166,7 +166,7 @@ static void on_message(struct vxc_mailbox_message *message)
             return;
         }
     }
-    if (c->conn != NULL && !c->is_closing && feed_inbox(c) && is_disconnected) {
+    if (c->conn != NULL && !c->is_closing && pass_inbox_to_listener(c) && is_disconnected) {
         c->is_closing = true;
         vxc_conn_disconnect(c->conn, VXC_ECLOSED, "disconnected", false);
     }
@@ -218,7 +218,7 @@ int vxc_connection_open(struct vxc_mailbox *mailbox, struct vxc_listener *listen
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
     (void)pthread_mutex_init(&c->lock, NULL); /* cannot fail on Linux */
-    c->message.handler = on_message;
+    c->message.handler = on_mailbox_message;
     c->mailbox = vxc_mailbox_retain(mailbox);
     c->listener = listener;
     c->options = effective;

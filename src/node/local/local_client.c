@@ -12,7 +12,7 @@ enum {
     CANCEL_POLL_MS = 100 /* between checks of `canceled` */
 };
 
-struct slot {
+struct request_slot {
     int operation;
     bool has_reply; /* once set, `reply` is constant until the next batch */
     struct vxc_reply reply;
@@ -32,7 +32,7 @@ struct vxc_local_client {
     uint32_t first_id;
     uint32_t count, replies_count;
     struct vxc_reply closed; /* why the connection closed; code 0 = it is open */
-    struct slot slots[VXC_LOCAL_CLIENT_REQUESTS_MAX];
+    struct request_slot slots[VXC_LOCAL_CLIENT_REQUESTS_MAX];
 };
 
 /* ---- called with the lock held ---- */
@@ -177,7 +177,7 @@ static uint32_t next_id(struct vxc_local_client *c)
 /* A request that could not be encoded gets that error as its reply. */
 static int add_slot(struct vxc_local_client *c, int operation, int code, const char *text)
 {
-    struct slot *slot = &c->slots[c->count];
+    struct request_slot *slot = &c->slots[c->count];
 
     (void)pthread_mutex_lock(&c->lock);
     slot->operation = operation;
@@ -213,7 +213,7 @@ static int add_request(struct vxc_local_client *c, const struct vxc_request *req
     return add_slot(c, request->operation, rv, err.text);
 }
 
-int vxc_local_client_request(struct vxc_local_client *c, const struct vxc_request *request)
+int vxc_local_client_add_stale_ok(struct vxc_local_client *c, const struct vxc_request *request)
 {
     return add_request(c, request, true);
 }
@@ -235,8 +235,8 @@ static int add_hello(struct vxc_local_client *c, struct vxc_msg_hello hello)
     return add_slot(c, m.kind, vxc_message_frame(&m, VXC_FRAME_REQUEST, id, &c->out), "");
 }
 
-int vxc_local_client_hello(struct vxc_local_client *c, struct vxc_bytes token,
-                           struct vxc_bytes namespace_name)
+int vxc_local_client_add_hello(struct vxc_local_client *c, struct vxc_bytes token,
+                               struct vxc_bytes namespace_name)
 {
     return add_hello(c, (struct vxc_msg_hello){.client_name = vxc_slice_of_string("node"),
                                                .token = vxc_slice_of(token),

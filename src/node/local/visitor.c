@@ -9,8 +9,8 @@
 
 #include <stdio.h>
 
-int vxc_visitor_authenticate(struct vxc_node *node, const struct vxc_visitor *visitor,
-                             struct vxc_visitor_identity *identity, struct vxc_error *err)
+int vxc_http_visitor_authenticate(struct vxc_node *node, const struct vxc_http_visitor *visitor,
+                                  struct vxc_http_visitor_identity *identity, struct vxc_error *err)
 {
     const struct vxc_connection_principal principal = {.certificate = visitor->certificate,
                                                        .address = visitor->address,
@@ -27,8 +27,8 @@ int vxc_visitor_authenticate(struct vxc_node *node, const struct vxc_visitor *vi
     if (client == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
-    number = vxc_local_client_hello(client, vxc_text(visitor->token), vxc_text(""));
-    (void)vxc_local_client_wait(client, vxc_clock_now_ms() + VXC_PROBE_TIMEOUT_MS);
+    number = vxc_local_client_add_hello(client, vxc_text(visitor->token), vxc_text(""));
+    (void)vxc_local_client_wait(client, vxc_clock_now_ms() + VXC_STATUS_PROBE_TIMEOUT_MS);
     reply = vxc_local_client_reply(client, number);
     rv = reply->code == 0 ? 0 : vxc_error_set(err, reply->code, "%s", reply->message);
     if (rv == 0) {
@@ -40,7 +40,8 @@ int vxc_visitor_authenticate(struct vxc_node *node, const struct vxc_visitor *vi
     return rv;
 }
 
-void vxc_visitor_on_tls_reload(struct vxc_node *node, void *data, void (*on_reload)(void *data))
+void vxc_http_visitor_on_tls_reload(struct vxc_node *node, void *data,
+                                    void (*on_reload)(void *data))
 {
     node->tls.on_reload_data = data;
     node->tls.on_reload = on_reload;
@@ -71,7 +72,7 @@ static void handle_denial(struct vxc_mailbox_message *message)
     vxc_free(d);
 }
 
-void vxc_visitor_audit(struct vxc_node *node, const struct vxc_http_denial *denial)
+void vxc_http_visitor_audit_denial(struct vxc_node *node, const struct vxc_http_denial *denial)
 {
     struct denial_message *d = vxc_calloc(1, sizeof *d);
 

@@ -49,7 +49,8 @@ static void put_check(struct vxc_buffer *out, enum vxc_readiness_format format, 
 }
 
 /* Writes `why` only if the check fails. */
-static bool passes(const struct vxc_status *status, const char *check, char why[CHECK_WHY_SIZE])
+static bool readiness_check_passes(const struct vxc_status *status, const char *check,
+                                   char why[CHECK_WHY_SIZE])
 {
     struct vxc_finding finding;
 
@@ -60,9 +61,10 @@ static bool passes(const struct vxc_status *status, const char *check, char why[
     return false;
 }
 
-bool vxc_checks_in_sync(const struct vxc_status *status, char why[CHECK_WHY_SIZE])
+bool vxc_checks_node_is_caught_up(const struct vxc_status *status, char why[CHECK_WHY_SIZE])
 {
-    if (!passes(status, "primary", why) || !passes(status, "caught_up", why)) {
+    if (!readiness_check_passes(status, "primary", why) ||
+        !readiness_check_passes(status, "caught_up", why)) {
         return false;
     }
     if (status->catching_up) {
@@ -71,9 +73,9 @@ bool vxc_checks_in_sync(const struct vxc_status *status, char why[CHECK_WHY_SIZE
     return !status->catching_up;
 }
 
-bool vxc_checks_ready(struct vxc_slice status, enum vxc_readiness_format format,
-                      struct check_selection selection, struct vxc_buffer *out,
-                      char first[CHECK_WHY_SIZE])
+bool vxc_checks_evaluate_readiness(struct vxc_slice status, enum vxc_readiness_format format,
+                                   struct check_selection selection, struct vxc_buffer *out,
+                                   char first[CHECK_WHY_SIZE])
 {
     struct vxc_status parsed;
     bool is_ready = true;
@@ -87,8 +89,8 @@ bool vxc_checks_ready(struct vxc_slice status, enum vxc_readiness_format format,
             continue;
         }
         const bool is_strict = selection.needs_sync && strcmp(c->name, "caught_up") == 0;
-        const bool is_ok =
-            is_strict ? vxc_checks_in_sync(&parsed, why) : passes(&parsed, c->name, why);
+        const bool is_ok = is_strict ? vxc_checks_node_is_caught_up(&parsed, why)
+                                     : readiness_check_passes(&parsed, c->name, why);
 
         if (!is_ok && is_ready) {
             memcpy(first, why, sizeof why);

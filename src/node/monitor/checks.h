@@ -17,17 +17,17 @@ extern const struct health_check vxc_checks[]; /* ends with name NULL */
 
 struct check_selection {
     uint32_t excluded; /* one bit for each row of vxc_checks to skip */
-    bool needs_sync;   /* caught_up also requires vxc_checks_in_sync() */
+    bool needs_sync;   /* caught_up also requires vxc_checks_node_is_caught_up() */
 };
 
 /* Appends the results of the checks. Returns false if the node is not ready, with the first
  * failure's reason in `first`. */
-bool vxc_checks_ready(struct vxc_slice status, enum vxc_readiness_format format,
-                      struct check_selection selection, struct vxc_buffer *out,
-                      char first[CHECK_WHY_SIZE]);
+bool vxc_checks_evaluate_readiness(struct vxc_slice status, enum vxc_readiness_format format,
+                                   struct check_selection selection, struct vxc_buffer *out,
+                                   char first[CHECK_WHY_SIZE]);
 
 /* Whether the node follows its primary closely enough that another member can be stopped. If not,
  * `why` has the reason. */
-bool vxc_checks_in_sync(const struct vxc_status *status, char why[CHECK_WHY_SIZE]);
+bool vxc_checks_node_is_caught_up(const struct vxc_status *status, char why[CHECK_WHY_SIZE]);
 
 #endif

@@ -209,8 +209,8 @@ static void put_node_limits(struct vxc_buffer *out, struct vxc_slice status)
 }
 
 /* One counter for each key of the status object `name`. */
-static void put_reasons(struct vxc_buffer *out, struct vxc_slice status, const char *name,
-                        const char *help)
+static void put_counters_by_reason(struct vxc_buffer *out, struct vxc_slice status,
+                                   const char *name, const char *help)
 {
     struct vxc_slice counts = vxc_json_member(status, name);
     struct vxc_slice reason;
@@ -286,9 +286,10 @@ static void put_all(struct vxc_slice status, double delay_s, struct vxc_buffer *
     put_voters(out, &parsed);
     vxc_metrics_put_sites(out, status, &parsed);
     put_node_limits(out, status);
-    put_reasons(out, status, "write_stalls_total", "Times that the primary began to delay writes.");
-    put_reasons(out, status, "write_rejections_total",
-                "Writes rejected for lack of disk space, quota or memory.");
+    put_counters_by_reason(out, status, "write_stalls_total",
+                           "Times that the primary began to delay writes.");
+    put_counters_by_reason(out, status, "write_rejections_total",
+                           "Writes rejected for lack of disk space, quota or memory.");
     vxc_metrics_put_limits(out, status);
     put_latencies(out, vxc_json_member(status, "latency"));
 }

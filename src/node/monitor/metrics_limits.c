@@ -20,7 +20,7 @@ enum {
 
 /* ---- gathering ---- */
 
-struct fullest {
+struct fullest_tenant_limits {
     enum vxc_resource resource;
     size_t count;
     struct vxc_limit_view views[VXC_LIMIT_METRICS_MAX]; /* fullest first */
@@ -37,7 +37,7 @@ static bool is_fuller(const struct vxc_limit_view *a, const struct vxc_limit_vie
 
 static void keep_if_fuller(void *data, const struct vxc_limit_view *view)
 {
-    struct fullest *f = data;
+    struct fullest_tenant_limits *f = data;
     size_t at = f->count;
 
     if (view->resource != f->resource) {
@@ -76,10 +76,10 @@ static const char *label_of(struct vxc_slice name, char label[LABEL_SIZE])
     return label;
 }
 
-static void gather_resource(struct vxc_gateway *gateway, enum vxc_resource resource,
-                            struct vxc_buffer *out)
+static void append_resource_limits_json(struct vxc_gateway *gateway, enum vxc_resource resource,
+                                        struct vxc_buffer *out)
 {
-    struct fullest fullest = {.resource = resource};
+    struct fullest_tenant_limits fullest = {.resource = resource};
     char label[LABEL_SIZE];
 
     vxc_gateway_each_limit(gateway, keep_if_fuller, &fullest);
@@ -106,7 +106,7 @@ void vxc_metrics_gather_limits(struct vxc_gateway *gateway, struct vxc_buffer *s
     status->size--;
     vxc_buffer_format(status, ",\"limits\":{");
     for (enum vxc_resource r = VXC_RESOURCE_NAMESPACE_BYTES; r < VXC_RESOURCE_END; r++) {
-        gather_resource(gateway, r, status);
+        append_resource_limits_json(gateway, r, status);
         vxc_buffer_format(status, "%s", r + 1 < VXC_RESOURCE_END ? "," : "}}");
     }
 }

@@ -69,10 +69,11 @@ static int run_checks(struct vxc_node *n, enum vxc_readiness_format format,
     double delay_s;
     int rv = atomic_load(&n->stops_requested) > 0
                  ? vxc_error_set(why, VXC_ECLOSED, "the node was asked to stop")
-                 : vxc_node_probe(n, &status, &delay_s, why);
+                 : vxc_node_probe_status(n, &status, &delay_s, why);
 
     rv = rv != 0 ? rv : reserve(checks, REPORT_RESERVE, why);
-    if (rv == 0 && !vxc_checks_ready(vxc_buffer_slice(&status), format, selection, checks, first)) {
+    if (rv == 0 && !vxc_checks_evaluate_readiness(vxc_buffer_slice(&status), format, selection,
+                                                  checks, first)) {
         rv = vxc_error_set(why, VXC_EBUSY, "not ready: %s", first);
     }
     vxc_buffer_free(&status);
@@ -94,9 +95,10 @@ int vxc_node_report_readiness(struct vxc_node *n, enum vxc_readiness_format form
     }
     rv = run_checks(n, format, selection, &checks, &why);
     if (format == VXC_READINESS_JSON) {
-        vxc_buffer_format(out, "{\"state\":\"%s\",\"checks\":[", vxc_state_name(n->state));
+        vxc_buffer_format(out, "{\"state\":\"%s\",\"checks\":[",
+                          vxc_lifecycle_state_name(n->state));
     } else if (format == VXC_READINESS_VERBOSE || rv != 0 || n->state != VXC_STATE_SERVING) {
-        vxc_buffer_format(out, "state: %s\n", vxc_state_name(n->state));
+        vxc_buffer_format(out, "state: %s\n", vxc_lifecycle_state_name(n->state));
     }
     (void)vxc_buffer_append(out, checks.data, checks.size); /* the memory is reserved */
     vxc_buffer_free(&checks);
@@ -152,7 +154,7 @@ int vxc_node_metrics(struct vxc_node *n, char **text, struct vxc_error *err)
 
     *text = NULL;
     if (rv == 0) {
-        (void)vxc_node_probe(n, &status, &delay_s, NULL); /* without a status vxc_up is 0 */
+        (void)vxc_node_probe_status(n, &status, &delay_s, NULL); /* without a status vxc_up is 0 */
         vxc_metrics_write(vxc_buffer_slice(&status), delay_s, &out);
         rv = detach_string(&out, text, err);
     }

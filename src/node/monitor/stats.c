@@ -64,8 +64,8 @@ static void collect_connections(struct vxc_node *n, struct vxc_node_stats *s)
     vxc_gateway_stats(n->gateway, &g);
     s->connections = vxc_listener_count(n->listener);
     s->connections_refused_total = vxc_listener_refused_total(n->listener);
-    s->connections_silent_total = vxc_listener_silent_total(n->listener);
-    s->held_bytes = vxc_listener_held_bytes(n->listener);
+    s->connections_silent_total = vxc_listener_timed_out_total(n->listener);
+    s->held_bytes = vxc_listener_buffered_bytes(n->listener);
     s->active_connections = g.active_connections;
     s->sessions_connected = g.sessions_connected;
     s->inflight_requests = g.inflight_requests;
@@ -75,7 +75,7 @@ static void collect_connections(struct vxc_node *n, struct vxc_node_stats *s)
     s->errors_total = g.errors_total;
     s->events_total = g.events_total;
     s->sessions_silent_total = g.sessions_silent_total;
-    vxc_cluster_count(n->cluster, &s->members, &s->peers_connected);
+    vxc_cluster_count_members_and_links(n->cluster, &s->members, &s->peers_connected);
 }
 
 static void collect_log_files(struct vxc_node *n, struct vxc_node_stats *s)

@@ -54,7 +54,7 @@ static void collect_replica_view(const struct vxc_node *n, struct replica_view *
     r->lag_ms = vxc_replica_lag_ms(n->replica);
     r->retained_bytes = vxc_replica_retained_bytes(n->replica);
     r->remote_retained_bytes = vxc_replica_remote_retained_bytes(n->replica);
-    r->write = vxc_replica_preview_write(n->replica, VXC_HEALTH_WRITE_BYTES);
+    r->write = vxc_replica_preview_admission(n->replica, VXC_HEALTH_WRITE_BYTES);
     r->expired_rows = vxc_fsm_expired_rows(n->fsm);
     r->reclaimable_rows = vxc_fsm_reclaimable_rows(n->fsm);
     r->format = vxc_fsm_format(n->fsm);
@@ -149,8 +149,8 @@ static void put_tls(struct writer *w, const struct vxc_node *n)
     const uint32_t count = vxc_listener_plaintext_count(n->listener, &last);
     char until[VXC_UTC_TEXT_SIZE];
 
-    boolean(w, "tls", vxc_node_is_secure(n));
-    if (vxc_node_is_secure(n)) {
+    boolean(w, "tls", vxc_node_uses_tls(n));
+    if (vxc_node_uses_tls(n)) {
         const struct vxc_tls_expiry *expiry = vxc_tls_context_expiry(n->tls.server);
 
         vxc_node_certificate_expiry(n, until);
@@ -170,7 +170,7 @@ static void put_conflicts(struct writer *w, const struct vxc_node *n)
     boolean(w, "cluster_id_pinned", n->options.cluster_id[0] != '\0');
     number(w, "expected_voters", n->options.expect); /* 0 without --discover */
     boolean(w, "discover_misses_cluster", n->discover_misses_cluster);
-    number(w, "cluster_conflicts", vxc_cluster_conflicts(n->cluster, &reason));
+    number(w, "cluster_conflicts", vxc_cluster_conflicting_peer_count(n->cluster, &reason));
     text(w, "cluster_conflict", reason);
 }
 
@@ -180,7 +180,7 @@ static void put_identity(struct writer *w, const struct vxc_node *n, const struc
 
     vxc_cluster_id_text(s->cluster_id, hex);
     text(w, "version", vxc_version());
-    text(w, "state", vxc_state_name(n->state));
+    text(w, "state", vxc_lifecycle_state_name(n->state));
     number(w, "node_id", s->node_id);
     text(w, "cluster_id", hex);
     put_conflicts(w, n);
@@ -262,9 +262,9 @@ static void put_members(struct writer *w, const struct vxc_node *n, const struct
         optional_number(w, "lag_ms", m->lag_ms);
         boolean(w, "awaits_promotion",
                 r->is_primary && n->options.expect != 0 &&
-                    vxc_cluster_expect_of(n->cluster, m->id) != 0 &&
-                    vxc_replica_has_vacancy(n->replica, m->id));
-        boolean(w, "silent", health != NULL && vxc_health_is_silent(health, m->id));
+                    vxc_cluster_member_expected_voters(n->cluster, m->id) != 0 &&
+                    vxc_replica_has_voter_vacancy_for(n->replica, m->id));
+        boolean(w, "silent", health != NULL && vxc_health_is_member_silent(health, m->id));
         close_object(w);
     }
     put(w, "]");
@@ -298,7 +298,8 @@ static bool is_catching_up(const struct vxc_node *n, const struct replica_view *
     }
     return !r->is_primary &&
            r->lag_ms > VXC_HEALTH_STARTED_LAG_MS + n->options.election_timeout_ms &&
-           vxc_cluster_version_of(n->cluster, r->replica.primary_id) >= VXC_PEER_VERSION_SITES;
+           vxc_cluster_member_protocol_version(n->cluster, r->replica.primary_id) >=
+               VXC_PEER_VERSION_SITES;
 }
 
 static void put_sites(struct writer *w, const struct vxc_node *n, const struct replica_view *r)
@@ -334,14 +335,15 @@ static void put_topology(struct writer *w, const struct vxc_node *n, const struc
 {
     const struct vxc_intended_topology *t = &r->intended;
     const struct vxc_replica_member *members = r->members;
-    uint32_t in_site[VXC_INTENDED_MEMBERS_MAX + 1] = {0};
+    uint32_t in_site[VXC_INTENDED_TOPOLOGY_MEMBERS_MAX + 1] = {0};
     uint32_t voters = 0;
 
     for (uint32_t i = 0; i < r->member_count; i++) {
         const bool votes = members[i].role == VXC_MEMBER_VOTER;
 
         voters += votes;
-        in_site[vxc_intended_find_site(t, vxc_cluster_site(n->cluster, members[i].id))] += votes;
+        in_site[vxc_intended_topology_find_site(t, vxc_cluster_site(n->cluster, members[i].id))] +=
+            votes;
     }
     const uint64_t total = t->voters != 0 ? t->voters : vxc_max_u64(voters, n->options.expect);
 
@@ -378,12 +380,12 @@ static void put_disk(struct writer *w, const struct vxc_node *n)
         return; /* the node is shutting down */
     }
     vxc_log_stats(n->log, &log);
-    vxc_health_describe(health, problem, sizeof problem);
-    number(w, "no_space_ms", vxc_health_full_ms(health, now_ms));
+    vxc_health_describe_disk_problems(health, problem, sizeof problem);
+    number(w, "no_space_ms", vxc_health_disk_full_ms(health, now_ms));
     number(w, "disk_free_bytes", volume.free_bytes);
     number(w, "disk_total_bytes", volume.total_bytes);
     number(w, "flush_us_recent", log.flush_us_recent);
-    number(w, "flush_slow_ms", vxc_health_slow_ms(health, now_ms));
+    number(w, "flush_slow_ms", vxc_health_disk_slow_ms(health, now_ms));
     number(w, "write_delay_ms", vxc_health_write_delay_ms(health, now_ms));
     number(w, "paging_ms", vxc_health_paging_ms(health, now_ms));
     text(w, "trouble", problem);
@@ -404,7 +406,7 @@ static void put_admission_counts(struct writer *w, const char *name,
 {
     open_object(w, name);
     for (enum vxc_admission decision = VXC_ACCEPT + 1; decision < VXC_ADMISSION_COUNT; decision++) {
-        if (vxc_admission_waits(decision) == waits) {
+        if (vxc_admission_is_wait(decision) == waits) {
             number(w, vxc_admissions[decision].reason, status->admissions_total[decision]);
         }
     }
@@ -417,8 +419,8 @@ static void put_admission(struct writer *w, const struct replica_view *r)
     const struct vxc_replica_status *status = &r->replica;
 
     text(w, "write_rejection",
-         vxc_admission_waits(r->write) || r->write == VXC_ACCEPT ? ""
-                                                                 : vxc_admissions[r->write].text);
+         vxc_admission_is_wait(r->write) || r->write == VXC_ACCEPT ? ""
+                                                                   : vxc_admissions[r->write].text);
     text(w, "impairment", vxc_impairments[status->impairment].name);
     text(w, "impairment_cause", vxc_impairments[status->impairment].text);
     number(w, "impaired_ms", status->impaired_ms);
@@ -446,7 +448,7 @@ static void put_snapshot_transfers(struct writer *w, const struct vxc_node *n)
 
     vxc_fetch_progress(n->fetch, &done, &total);
     open_object(w, "image");
-    number(w, "supplied_index", vxc_snapshot_sender_index(n->snapshot_sender));
+    number(w, "supplied_index", vxc_snapshot_sender_newest_index(n->snapshot_sender));
     number(w, "fetched_bytes", done);
     number(w, "fetched_of_bytes", total);
     number(w, "fetched_from", vxc_fetch_peer(n->fetch));
@@ -601,8 +603,8 @@ static void put_fullest_limit(struct writer *w, const struct vxc_node *n)
 }
 
 /* Whether the last backup plus this member's log allow point-in-time recovery. */
-static void put_recovery(struct writer *w, const struct vxc_node *n,
-                         const struct vxc_backup_status *backup)
+static void put_point_in_time_recovery(struct writer *w, const struct vxc_node *n,
+                                       const struct vxc_backup_status *backup)
 {
     const uint64_t index = backup->last_index;
     const bool reaches = index != 0 && vxc_log_first_index(n->log) <= index + 1 &&
@@ -634,7 +636,7 @@ static void put_backup(struct writer *w, const struct vxc_node *n)
     optional_number(w, "capacity_bytes", backup.capacity_bytes);
     number(w, "retention_bytes", backup.last_bytes * backup.files_max);
     close_object(w);
-    put_recovery(w, n, &backup);
+    put_point_in_time_recovery(w, n, &backup);
 }
 
 void vxc_node_status(struct vxc_node *n, struct vxc_buffer *out)
@@ -660,7 +662,7 @@ void vxc_node_status(struct vxc_node *n, struct vxc_buffer *out)
     put_wan(&w, n, &r);
     put_clients(&w, &stats);
     number(&w, "state_format", r.format);
-    number(&w, "state_format_held", vxc_node_held_format(n));
+    number(&w, "state_format_held", vxc_node_state_format_limit(n));
     put_state(&w, &stats);
     number(&w, "expiry_backlog", r.expired_rows);
     number(&w, "reclaimable_rows", r.reclaimable_rows);

@@ -86,7 +86,7 @@ static int run_in_helper_process(int (*run)(void *data), void *data)
     return pid < 0 ? -1 : WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
-struct creation {
+struct env_creation {
     MDB_env *env;
     pid_t pid;
     int rc;
@@ -94,7 +94,7 @@ struct creation {
 
 static int create_in_this_process(void *data)
 {
-    struct creation *c = data;
+    struct env_creation *c = data;
 
     c->pid = getpid();
     c->rc = mdb_env_create(&c->env);
@@ -102,7 +102,7 @@ static int create_in_this_process(void *data)
 }
 
 /* `taken` is the number of process ids that earlier attempts found in use in the lock file. */
-static int create_env(unsigned flags, int taken, struct creation *c)
+static int create_env(unsigned flags, int taken, struct env_creation *c)
 {
     if (HAS_SETPID && (flags & MDB_RDONLY) == 0) {
         c->pid = WRITER_ID_MIN + taken;
@@ -153,7 +153,7 @@ static bool close_env(MDB_env *env, int pid)
 }
 
 /* Opens lock.mdb and stores it as the environment's user context. */
-static int claim_lock(MDB_env *env, const char *path, unsigned flags)
+static int open_lock_file(MDB_env *env, const char *path, unsigned flags)
 {
     struct vxc_lmdb_lock *lock;
     const int rc = vxc_lmdb_lock_open(path, (flags & MDB_RDONLY) != 0, &lock);
@@ -182,7 +182,7 @@ int vxc_lmdb_begin(MDB_env *env, unsigned flags, MDB_txn **txn)
 {
     const enum vxc_lmdb_mutex mutex =
         (flags & MDB_RDONLY) != 0 ? VXC_LMDB_READER_MUTEX : VXC_LMDB_WRITER_MUTEX;
-    const int rc = vxc_lmdb_lock_await(vxc_lmdb_lock_of(env), mutex);
+    const int rc = vxc_lmdb_lock_await_mutex(vxc_lmdb_lock_of(env), mutex);
 
     return rc != 0 ? rc : mdb_txn_begin(env, NULL, flags, txn);
 }
@@ -253,7 +253,7 @@ uint64_t vxc_lmdb_last_txnid(MDB_env *env)
  * it for a state that has been replaced since (store/compact.c). It is behind if a reader created
  * it while the writer used a deleted one, and the next commit would then overwrite earlier ones. It
  * is also briefly behind during a commit, while the writer mutex is held. */
-static int check_lock_file(MDB_env *env, bool is_writer)
+static int check_lock_file_is_current(MDB_env *env, bool is_writer)
 {
     const uint64_t before = vxc_lmdb_last_txnid(env);
     const bool idle = vxc_lmdb_lock_holder(vxc_lmdb_lock_of(env), VXC_LMDB_WRITER_MUTEX) == 0;
@@ -273,7 +273,7 @@ static int check_lock_file(MDB_env *env, bool is_writer)
 
 /* Registers `pid` in the lock file: LMDB's first read locks the byte at that offset. Returns EAGAIN
  * if another process uses the same id. */
-static int claim_pid(MDB_env *env, pid_t pid, bool is_writer)
+static int register_reader_pid(MDB_env *env, pid_t pid, bool is_writer)
 {
     int rc;
 
@@ -281,14 +281,14 @@ static int claim_pid(MDB_env *env, pid_t pid, bool is_writer)
         return EAGAIN; /* slots of a dead process, or one in another PID namespace */
     }
     vxc_lmdb_clear_dead_readers(env); /* dead readers may fill the reader table */
-    rc = check_lock_file(env, is_writer);
+    rc = check_lock_file_is_current(env, is_writer);
     return rc == EACCES ? EAGAIN : rc; /* fcntl() may return either */
 }
 
-static int open_once(const char *path, unsigned flags, uint64_t map_size, int ids_taken,
-                     MDB_env **env, int *pid)
+static int try_open_env(const char *path, unsigned flags, uint64_t map_size, int ids_taken,
+                        MDB_env **env, int *pid)
 {
-    struct creation c = {0};
+    struct env_creation c = {0};
     int rc = create_env(flags, ids_taken, &c);
 
     if (rc != 0) {
@@ -296,9 +296,9 @@ static int open_once(const char *path, unsigned flags, uint64_t map_size, int id
     }
     (void)mdb_env_set_maxdbs(c.env, VXC_LMDB_DATABASES_MAX); /* fails only after opening */
     (void)mdb_env_set_mapsize(c.env, map_size);              /* fails only after opening */
-    rc = (flags & MDB_NOLOCK) != 0 ? 0 : claim_lock(c.env, path, flags);
+    rc = (flags & MDB_NOLOCK) != 0 ? 0 : open_lock_file(c.env, path, flags);
     rc = rc != 0 ? rc : mdb_env_open(c.env, path, flags, 0600);
-    rc = rc != 0 ? rc : claim_pid(c.env, c.pid, (flags & MDB_RDONLY) == 0);
+    rc = rc != 0 ? rc : register_reader_pid(c.env, c.pid, (flags & MDB_RDONLY) == 0);
     if (rc != 0) {
         vxc_lmdb_close(c.env, c.pid);
         return rc;
@@ -334,7 +334,7 @@ int vxc_lmdb_open(const char *path, unsigned flags, uint64_t map_size, MDB_env *
         const uint64_t size =
             read_only ? data_file_size(path) + (rc == ENOMEM ? 0 : MAP_SIZE_HEADROOM) : map_size;
 
-        rc = open_once(path, flags, size, ids_taken, env, pid);
+        rc = try_open_env(path, flags, size, ids_taken, env, pid);
         if (rc == STALE_LOCK_FILE) {
             unlink_lock_file(path, read_only);
             rc = EAGAIN;

@@ -36,7 +36,7 @@ union mutex {
 };
 
 /* The start of the file; the reader table follows. */
-struct header {
+struct lock_file_header {
     uint32_t magic, format;
     union mutex reader_mutex;
     uint64_t txnid;
@@ -46,7 +46,7 @@ struct header {
 
 struct vxc_lmdb_lock {
     int fd;
-    struct header *header; /* mapped read-only */
+    struct lock_file_header *header; /* mapped read-only */
 };
 
 /* ---- the mutexes ---- */
@@ -65,7 +65,7 @@ int vxc_lmdb_lock_holder(const struct vxc_lmdb_lock *lock, enum vxc_lmdb_mutex m
 
 /* Sleeps one step, or returns false on timeout. Counts steps rather than time, so that suspending
  * this process causes no timeout. */
-static bool keep_waiting(int *left_ms)
+static bool sleep_unless_timed_out(int *left_ms)
 {
     if (*left_ms <= 0) {
         return false;
@@ -78,14 +78,14 @@ static bool keep_waiting(int *left_ms)
 static int await_mutex(const struct vxc_lmdb_lock *lock, enum vxc_lmdb_mutex mutex, int wait_ms)
 {
     while (vxc_lmdb_lock_holder(lock, mutex) != 0) {
-        if (!keep_waiting(&wait_ms)) {
+        if (!sleep_unless_timed_out(&wait_ms)) {
             return VXC_LMDB_LOCK_HELD;
         }
     }
     return 0;
 }
 
-int vxc_lmdb_lock_await(const struct vxc_lmdb_lock *lock, enum vxc_lmdb_mutex mutex)
+int vxc_lmdb_lock_await_mutex(const struct vxc_lmdb_lock *lock, enum vxc_lmdb_mutex mutex)
 {
     return await_mutex(lock, mutex, FAIL_AFTER_MS);
 }
@@ -125,7 +125,7 @@ uint64_t vxc_lmdb_lock_txnid(const struct vxc_lmdb_lock *lock)
 
 static bool is_compatible(const struct vxc_lmdb_lock *lock)
 {
-    struct header header;
+    struct lock_file_header header;
 
     return pread(lock->fd, &header, sizeof header, 0) == sizeof header &&
            header.magic == LOCK_MAGIC && header.format == LOCK_FORMAT &&
@@ -144,7 +144,7 @@ static bool lock_first_byte(int fd, short type)
 /* An incompatible lock file is unlocked and tried again, because the programs that use it may be
  * about to exit. LMDB 0.9.31 makes it incompatible by destroying its mutexes on close (see
  * vxc_lmdb_lock_preserve_mutexes()). */
-static int claim_file(const struct vxc_lmdb_lock *lock, int wait_ms)
+static int acquire_file_lock(const struct vxc_lmdb_lock *lock, int wait_ms)
 {
     int rc = VXC_LMDB_LOCK_HELD;
 
@@ -159,7 +159,7 @@ static int claim_file(const struct vxc_lmdb_lock *lock, int wait_ms)
             (void)lock_first_byte(lock->fd, F_UNLCK);
             rc = VXC_LMDB_LOCK_INCOMPATIBLE;
         }
-    } while (keep_waiting(&wait_ms));
+    } while (sleep_unless_timed_out(&wait_ms));
     return rc;
 }
 
@@ -190,7 +190,7 @@ static struct vxc_lmdb_lock *map_file(const char *file)
  * old file, so its pages are unprotected and its dump may fail. It must not be writing: two
  * concurrent write transactions would corrupt the state. EACCES means that a tool run by root
  * created the file. */
-static bool can_replace(const struct vxc_lmdb_lock *lock, int rc)
+static bool can_replace_lock_file(const struct vxc_lmdb_lock *lock, int rc)
 {
     if (lock == NULL) {
         return rc == EACCES;
@@ -208,13 +208,13 @@ int vxc_lmdb_lock_open(const char *path, bool read_only, struct vxc_lmdb_lock **
     for (int i = 0; i < REPLACE_ATTEMPTS_MAX && should_replace; i++) {
         struct vxc_lmdb_lock *found = map_file(file);
 
-        rc =
-            found == NULL ? errno : claim_file(found, read_only ? FAIL_AFTER_MS : REPLACE_AFTER_MS);
+        rc = found == NULL ? errno
+                           : acquire_file_lock(found, read_only ? FAIL_AFTER_MS : REPLACE_AFTER_MS);
         if (rc == 0) {
             *lock = found;
             return 0;
         }
-        should_replace = !read_only && can_replace(found, rc);
+        should_replace = !read_only && can_replace_lock_file(found, rc);
         vxc_lmdb_lock_close(found);
         if (should_replace && unlink(file) != 0 && errno != ENOENT) {
             return errno;
@@ -256,7 +256,7 @@ void vxc_lmdb_lock_close(struct vxc_lmdb_lock *lock)
 
 /* A reader locks the byte at the offset of its pid. This reads /proc/locks, because opening and
  * closing the lock file would release our own locks. */
-int vxc_lmdb_lock_find_process(const char *path, int pid)
+int vxc_lmdb_lock_translate_reader_pid(const char *path, int pid)
 {
     char file[PATH_MAX + sizeof "/lock.mdb"];
     char line[256];

@@ -44,9 +44,9 @@ uint64_t vxc_lmdb_lock_txnid(const struct vxc_lmdb_lock *lock);
  * `lock` is NULL. Thread-safe. The environment must be open. */
 int vxc_lmdb_lock_holder(const struct vxc_lmdb_lock *lock, enum vxc_lmdb_mutex mutex);
 /* Waits up to two seconds for the mutex to be free. Returns 0 or VXC_LMDB_LOCK_HELD. */
-int vxc_lmdb_lock_await(const struct vxc_lmdb_lock *lock, enum vxc_lmdb_mutex mutex);
+int vxc_lmdb_lock_await_mutex(const struct vxc_lmdb_lock *lock, enum vxc_lmdb_mutex mutex);
 
 /* Translates a process id from the reader table to this PID namespace; 0 = not visible. */
-int vxc_lmdb_lock_find_process(const char *path, int pid);
+int vxc_lmdb_lock_translate_reader_pid(const char *path, int pid);
 
 #endif

@@ -118,7 +118,7 @@ static uintptr_t map_spare_memory(size_t size)
     return spare == MAP_FAILED ? 0 : (uintptr_t)spare;
 }
 
-void vxc_store_guard_lock(const char *path)
+void vxc_store_add_sigbus_guard(const char *path)
 {
     struct vxc_lmdb_map map;
 
@@ -142,7 +142,7 @@ void vxc_store_guard_lock(const char *path)
             break;
         }
     }
-    vxc_thread_allow_sigbus();
+    vxc_thread_allow_sigbus_in_new_threads();
 }
 
 void vxc_store_cancel_space_waits(const char *path)
@@ -154,7 +154,7 @@ void vxc_store_cancel_space_waits(const char *path)
     }
 }
 
-void vxc_store_unguard_lock(const char *path)
+void vxc_store_remove_sigbus_guard(const char *path)
 {
     for (size_t i = 0; i < LOCKS_MAX; i++) {
         if (atomic_load(&locks[i].begin) != 0 && strcmp(locks[i].path, path) == 0) {

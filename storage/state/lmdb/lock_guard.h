@@ -15,7 +15,7 @@
 #define VXC_STORAGE_STATE_LMDB_LOCK_GUARD_H
 
 /* `path` is the directory of an open environment. */
-void vxc_store_guard_lock(const char *path);
-void vxc_store_unguard_lock(const char *path);
+void vxc_store_add_sigbus_guard(const char *path);
+void vxc_store_remove_sigbus_guard(const char *path);
 
 #endif

@@ -77,7 +77,7 @@ struct vxc_mapped_file vxc_lmdb_find_data_map(MDB_txn *txn, MDB_dbi dbi)
     return file;
 }
 
-struct vxc_mapped_file vxc_lmdb_used_part(MDB_env *env, struct vxc_mapped_file file)
+struct vxc_mapped_file vxc_lmdb_used_part_of_map(MDB_env *env, struct vxc_mapped_file file)
 {
     const uint64_t size = vxc_lmdb_file_pages(env) * vxc_lmdb_page_size(env);
 
@@ -87,7 +87,7 @@ struct vxc_mapped_file vxc_lmdb_used_part(MDB_env *env, struct vxc_mapped_file f
 
 void vxc_lmdb_unmap_pages(MDB_env *env, struct vxc_mapped_file file)
 {
-    const uint64_t size = file.map == NULL ? 0 : vxc_lmdb_used_part(env, file).size;
+    const uint64_t size = file.map == NULL ? 0 : vxc_lmdb_used_part_of_map(env, file).size;
 
     for (uint64_t at = 0; at < size; at += UNMAP_STEP_BYTES) {
         /* If it fails, closing takes longer. */

@@ -20,7 +20,7 @@ bool vxc_lmdb_find_lock_map(const char *path, struct vxc_lmdb_map *map);
 struct vxc_mapped_file vxc_lmdb_find_data_map(MDB_txn *txn, MDB_dbi dbi);
 
 /* Limits the size to the pages of the latest commit. */
-struct vxc_mapped_file vxc_lmdb_used_part(MDB_env *env, struct vxc_mapped_file file);
+struct vxc_mapped_file vxc_lmdb_used_part_of_map(MDB_env *env, struct vxc_mapped_file file);
 
 /* Removes the data file's pages from the page tables, which otherwise takes most of the time of
  * mdb_env_close(). They stay in the page cache, and concurrent readers map them again. */

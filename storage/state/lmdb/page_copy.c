@@ -23,7 +23,7 @@ enum page_role {
     ROLE_VALUE_REST, /* later overflow page; `detail` holds the number of used bytes */
 };
 
-struct vxc_pages_note {
+struct vxc_pages_source_page_info {
     unsigned role : 32 - DETAIL_BITS;
     unsigned detail : DETAIL_BITS;
 };
@@ -44,9 +44,10 @@ int vxc_pages_copy_init(struct vxc_pages_copy *copy, const char *path,
     *copy = (struct vxc_pages_copy){.path = path,
                                     .meta = *meta,
                                     .progress = progress,
-                                    .notes = vxc_calloc(groups * RANK_PAGES, sizeof *copy->notes),
+                                    .page_infos =
+                                        vxc_calloc(groups * RANK_PAGES, sizeof *copy->page_infos),
                                     .ranks = vxc_calloc(groups, sizeof *copy->ranks)};
-    if (copy->notes == NULL || copy->ranks == NULL) {
+    if (copy->page_infos == NULL || copy->ranks == NULL) {
         vxc_pages_copy_deinit(copy);
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
@@ -55,7 +56,7 @@ int vxc_pages_copy_init(struct vxc_pages_copy *copy, const char *path,
 
 void vxc_pages_copy_deinit(struct vxc_pages_copy *copy)
 {
-    vxc_free(copy->notes);
+    vxc_free(copy->page_infos);
     vxc_free(copy->ranks);
     *copy = (struct vxc_pages_copy){0};
 }
@@ -71,7 +72,7 @@ void vxc_pages_copy_begin_walk(struct vxc_pages_copy *copy)
 static uint64_t page_checksum(const struct vxc_pages_copy *copy, uint64_t number,
                               const uint8_t *page)
 {
-    const struct vxc_pages_note note = copy->notes[number];
+    const struct vxc_pages_source_page_info note = copy->page_infos[number];
     const bool has_nodes = note.role == ROLE_BRANCH || note.role == ROLE_LEAF;
     const size_t size = (size_t)copy->meta.page_size;
     const size_t lower = has_nodes ? vxc_load_u16(page + 12) : note.detail;
@@ -81,21 +82,22 @@ static uint64_t page_checksum(const struct vxc_pages_copy *copy, uint64_t number
                                                vxc_slice(page + upper, size - upper));
 }
 
-static int note_page(struct vxc_pages_copy *copy, uint64_t number, const uint8_t *page,
-                     enum page_role role, uint64_t detail, struct vxc_error *err)
+static int record_page(struct vxc_pages_copy *copy, uint64_t number, const uint8_t *page,
+                       enum page_role role, uint64_t detail, struct vxc_error *err)
 {
     const uint64_t bytes = ++copy->page_count * copy->meta.page_size;
 
-    copy->notes[number] = (struct vxc_pages_note){.role = role & ((1u << (32 - DETAIL_BITS)) - 1),
-                                                  .detail = detail & ((1u << DETAIL_BITS) - 1)};
+    copy->page_infos[number] =
+        (struct vxc_pages_source_page_info){.role = role & ((1u << (32 - DETAIL_BITS)) - 1),
+                                            .detail = detail & ((1u << DETAIL_BITS) - 1)};
     copy->checksum += page_checksum(copy, number, page);
     return bytes % PROGRESS_BYTES != 0 || copy->progress.on_progress == NULL
                ? 0
                : copy->progress.on_progress(copy->progress.data, bytes, err);
 }
 
-int vxc_pages_copy_note_value(struct vxc_pages_copy *copy, uint64_t first, const uint8_t *page,
-                              uint32_t size, struct vxc_error *err)
+int vxc_pages_copy_record_overflow(struct vxc_pages_copy *copy, uint64_t first, const uint8_t *page,
+                                   uint32_t size, struct vxc_error *err)
 {
     const uint64_t page_size = copy->meta.page_size;
     const uint64_t count = vxc_load_u32(page + 12);
@@ -105,8 +107,8 @@ int vxc_pages_copy_note_value(struct vxc_pages_copy *copy, uint64_t first, const
     for (uint64_t i = 0; rv == 0 && i < count; i++) {
         const uint64_t used = vxc_min_u64(left, page_size);
 
-        rv = note_page(copy, first + i, page + i * page_size,
-                       i == 0 ? ROLE_VALUE_HEAD : ROLE_VALUE_REST, used, err);
+        rv = record_page(copy, first + i, page + i * page_size,
+                         i == 0 ? ROLE_VALUE_HEAD : ROLE_VALUE_REST, used, err);
         left -= used;
     }
     return rv;
@@ -125,17 +127,17 @@ static uint64_t shorten_separator(struct vxc_slice separator, struct vxc_slice k
     return 0;
 }
 
-int vxc_pages_copy_note_leaf(struct vxc_pages_copy *copy, uint64_t number, const uint8_t *page,
-                             struct vxc_slice separator, struct vxc_error *err)
+int vxc_pages_copy_record_leaf(struct vxc_pages_copy *copy, uint64_t number, const uint8_t *page,
+                               struct vxc_slice separator, struct vxc_error *err)
 {
-    return note_page(copy, number, page, ROLE_LEAF,
-                     shorten_separator(separator, node_key(node_at(page, 0))), err);
+    return record_page(copy, number, page, ROLE_LEAF,
+                       shorten_separator(separator, node_key(node_at(page, 0))), err);
 }
 
-int vxc_pages_copy_note_branch(struct vxc_pages_copy *copy, uint64_t number, const uint8_t *page,
-                               struct vxc_error *err)
+int vxc_pages_copy_record_branch(struct vxc_pages_copy *copy, uint64_t number, const uint8_t *page,
+                                 struct vxc_error *err)
 {
-    return note_page(copy, number, page, ROLE_BRANCH, node_child(node_at(page, 0)), err);
+    return record_page(copy, number, page, ROLE_BRANCH, node_child(node_at(page, 0)), err);
 }
 
 void vxc_pages_copy_end_walk(struct vxc_pages_copy *copy)
@@ -143,12 +145,12 @@ void vxc_pages_copy_end_walk(struct vxc_pages_copy *copy)
     copy->page_count = 0;
     for (uint64_t number = 0; number < META_PAGES || number <= copy->meta.last_page; number++) {
         if (number < META_PAGES) {
-            copy->notes[number].role = ROLE_META;
+            copy->page_infos[number].role = ROLE_META;
         }
         if (number % RANK_PAGES == 0) {
             copy->ranks[number / RANK_PAGES] = (uint32_t)copy->page_count;
         }
-        if (copy->notes[number].role != ROLE_OMITTED) {
+        if (copy->page_infos[number].role != ROLE_OMITTED) {
             copy->page_count++;
             copy->end_page = number + 1;
         }
@@ -157,10 +159,11 @@ void vxc_pages_copy_end_walk(struct vxc_pages_copy *copy)
 
 /* ---- copying ---- */
 
-uint64_t vxc_pages_copy_next(const struct vxc_pages_copy *copy, uint64_t first, uint64_t end)
+uint64_t vxc_pages_copy_next_live_page(const struct vxc_pages_copy *copy, uint64_t first,
+                                       uint64_t end)
 {
     for (uint64_t number = first; number < end && number < copy->end_page; number++) {
-        if (copy->notes[number].role != ROLE_OMITTED) {
+        if (copy->page_infos[number].role != ROLE_OMITTED) {
             return number;
         }
     }
@@ -168,7 +171,7 @@ uint64_t vxc_pages_copy_next(const struct vxc_pages_copy *copy, uint64_t first, 
 }
 
 /* Returns a page's number in the copy. VXC_PAGES_NONE is unchanged. */
-static uint64_t renumber(const struct vxc_pages_copy *copy, uint64_t number)
+static uint64_t page_number_in_copy(const struct vxc_pages_copy *copy, uint64_t number)
 {
     uint64_t rank;
 
@@ -177,7 +180,7 @@ static uint64_t renumber(const struct vxc_pages_copy *copy, uint64_t number)
     }
     rank = copy->ranks[number / RANK_PAGES];
     for (uint64_t before = number - number % RANK_PAGES; before < number; before++) {
-        rank += copy->notes[before].role != ROLE_OMITTED;
+        rank += copy->page_infos[before].role != ROLE_OMITTED;
     }
     return rank;
 }
@@ -190,7 +193,7 @@ static void write_meta(const struct vxc_pages_copy *copy, uint64_t number, uint8
 
     if (number == 1) {
         main_tree = copy->meta.main;
-        main_tree.root = renumber(copy, main_tree.root);
+        main_tree.root = page_number_in_copy(copy, main_tree.root);
     }
     memset(to, 0, (size_t)copy->meta.page_size);
     vxc_store_u64(to, number);
@@ -238,18 +241,18 @@ static bool copy_leaf_node(const struct vxc_pages_copy *copy, const uint8_t *nod
 
     /* An overflow reference and a database record both end with a page number. */
     if (to != NULL && vxc_load_u16(node + 4) != 0 && value_size >= 8) {
-        vxc_store_u64(to + size - 8, renumber(copy, vxc_load_u64(to + size - 8)));
+        vxc_store_u64(to + size - 8, page_number_in_copy(copy, vxc_load_u64(to + size - 8)));
     }
     return to != NULL;
 }
 
 /* The result of shorten_separator() for the first leaf under a page. */
-static unsigned separator_before(const struct vxc_pages_copy *copy, uint64_t number)
+static unsigned short_separator_of_subtree(const struct vxc_pages_copy *copy, uint64_t number)
 {
-    while (number < copy->end_page && copy->notes[number].role == ROLE_BRANCH) {
-        number = copy->notes[number].detail;
+    while (number < copy->end_page && copy->page_infos[number].role == ROLE_BRANCH) {
+        number = copy->page_infos[number].detail;
     }
-    return number < copy->end_page ? copy->notes[number].detail : 0;
+    return number < copy->end_page ? copy->page_infos[number].detail : 0;
 }
 
 /* LMDB ignores the key of the first node. */
@@ -257,7 +260,7 @@ static bool copy_branch_node(const struct vxc_pages_copy *copy, const uint8_t *n
 {
     const uint64_t child = node_child(node);
     const bool is_first = node_count(page) == 0;
-    const unsigned shortened = is_first ? 0 : separator_before(copy, child);
+    const unsigned shortened = is_first ? 0 : short_separator_of_subtree(copy, child);
     const size_t key_size = is_first ? 0 : shortened != 0 ? shortened >> 8 : node_key(node).size;
     uint8_t *to =
         key_size > node_key(node).size ? NULL : add_node(page, node, NODE_HEADER_SIZE + key_size);
@@ -265,7 +268,7 @@ static bool copy_branch_node(const struct vxc_pages_copy *copy, const uint8_t *n
     if (to == NULL) {
         return false;
     }
-    vxc_store_u32(to, (uint32_t)renumber(copy, child));
+    vxc_store_u32(to, (uint32_t)page_number_in_copy(copy, child));
     vxc_store_u16(to + 4, 0); /* the high bits of the child */
     vxc_store_u16(to + 6, (uint16_t)key_size);
     if (shortened != 0) {
@@ -294,7 +297,7 @@ static bool copy_nodes(const struct vxc_pages_copy *copy, bool leaf, const uint8
 int vxc_pages_copy_page(struct vxc_pages_copy *copy, uint64_t number, const uint8_t *from,
                         uint8_t *to, struct vxc_error *err)
 {
-    const struct vxc_pages_note note = copy->notes[number];
+    const struct vxc_pages_source_page_info note = copy->page_infos[number];
 
     if (note.role == ROLE_META) {
         write_meta(copy, number, to);
@@ -306,13 +309,13 @@ int vxc_pages_copy_page(struct vxc_pages_copy *copy, uint64_t number, const uint
                                  "%s: offset %" PRIu64 " (page %" PRIu64 "): corrupt B-tree nodes",
                                  copy->path, number * copy->meta.page_size, number);
         }
-        write_page_header(to, renumber(copy, number),
+        write_page_header(to, page_number_in_copy(copy, number),
                           note.role == ROLE_LEAF ? PAGE_LEAF : PAGE_BRANCH);
     } else {
         memcpy(to, from, note.detail);
         memset(to + note.detail, 0, (size_t)copy->meta.page_size - note.detail);
         if (note.role == ROLE_VALUE_HEAD) {
-            write_page_header(to, renumber(copy, number), PAGE_OVERFLOW);
+            write_page_header(to, page_number_in_copy(copy, number), PAGE_OVERFLOW);
         }
     }
     copy->checksum -= page_checksum(copy, number, from);

@@ -25,7 +25,7 @@ struct vxc_pages_copy {
     uint64_t end_page; /* one past the last copied source page; set by the walk */
     /* private */
     struct vxc_pages_progress progress;
-    struct vxc_pages_note *notes; /* one per source page */
+    struct vxc_pages_source_page_info *page_infos; /* one per source page */
     /* for each group of RANK_PAGES source pages, the number of copied pages before it */
     uint32_t *ranks;
     uint64_t page_count; /* pages in the copy */
@@ -38,7 +38,8 @@ int vxc_pages_copy_init(struct vxc_pages_copy *copy, const char *path,
                         const struct vxc_pages_meta *meta, struct vxc_pages_progress progress,
                         struct vxc_error *err);
 /* The first copied page of the source in [first, end), or `end`. */
-uint64_t vxc_pages_copy_next(const struct vxc_pages_copy *copy, uint64_t first, uint64_t end);
+uint64_t vxc_pages_copy_next_live_page(const struct vxc_pages_copy *copy, uint64_t first,
+                                       uint64_t end);
 /* Converts the source's page `number` into the next page of the copy. VXC_ECORRUPT, at the latest
  * for the last page, if any page differs from what the walk has read. */
 int vxc_pages_copy_page(struct vxc_pages_copy *copy, uint64_t number, const uint8_t *from,
@@ -49,14 +50,14 @@ void vxc_pages_copy_deinit(struct vxc_pages_copy *copy);
 /* Hooks for vxc_pages_walk(), which records each live page after checking it. They fail only if the
  * progress callback does. */
 void vxc_pages_copy_begin_walk(struct vxc_pages_copy *copy);
-int vxc_pages_copy_note_branch(struct vxc_pages_copy *copy, uint64_t number, const uint8_t *page,
-                               struct vxc_error *err);
+int vxc_pages_copy_record_branch(struct vxc_pages_copy *copy, uint64_t number, const uint8_t *page,
+                                 struct vxc_error *err);
 /* `separator` is the lower bound of the leaf's keys. */
-int vxc_pages_copy_note_leaf(struct vxc_pages_copy *copy, uint64_t number, const uint8_t *page,
-                             struct vxc_slice separator, struct vxc_error *err);
+int vxc_pages_copy_record_leaf(struct vxc_pages_copy *copy, uint64_t number, const uint8_t *page,
+                               struct vxc_slice separator, struct vxc_error *err);
 /* Records all overflow pages of a value of `size` bytes. */
-int vxc_pages_copy_note_value(struct vxc_pages_copy *copy, uint64_t first, const uint8_t *page,
-                              uint32_t size, struct vxc_error *err);
+int vxc_pages_copy_record_overflow(struct vxc_pages_copy *copy, uint64_t first, const uint8_t *page,
+                                   uint32_t size, struct vxc_error *err);
 void vxc_pages_copy_end_walk(struct vxc_pages_copy *copy);
 
 #endif

@@ -16,16 +16,16 @@
 enum { META_ATTEMPTS_MAX = 1000 }; /* reads of the meta pages of a file that is being written */
 
 /* A record holds a count, that many page numbers, and possibly unused space. */
-bool vxc_pages_list_decode(struct vxc_slice record, struct vxc_pages_list *list)
+bool vxc_pages_free_record_decode(struct vxc_slice record, struct vxc_pages_free_record *list)
 {
     if (record.size < 8 || record.size % 8 != 0 || vxc_load_u64(record.data) >= record.size / 8) {
         return false;
     }
-    *list = (struct vxc_pages_list){vxc_load_u64(record.data), record.data + 8};
+    *list = (struct vxc_pages_free_record){vxc_load_u64(record.data), record.data + 8};
     return true;
 }
 
-uint64_t vxc_pages_for_value(uint64_t page_size, uint64_t size)
+uint64_t vxc_pages_overflow_count(uint64_t page_size, uint64_t size)
 {
     return (PAGE_HEADER_SIZE + size + page_size - 1) / page_size;
 }
@@ -185,45 +185,45 @@ struct tree_walk {
     struct vxc_pages_tree tree;
     struct vxc_slice name;
     uint64_t descriptor_page; /* the page that holds the tree's descriptor */
-    bool is_swept;            /* its rows are visited in file order */
+    bool uses_page_queue;     /* its rows are visited in file order */
     uint64_t entries;         /* counted so far */
 };
 
-struct walk {
+struct file_walk {
     const char *path;
     const struct vxc_pages_meta *meta;
     const struct vxc_pages_visitor *visitor;
-    struct vxc_sweep_file file;
-    uint64_t pages;  /* whole pages in the file */
-    uint8_t *marks;  /* one bit per page number up to last_page: seen */
-    uint64_t marked; /* count of seen pages */
+    struct vxc_page_queue_source file;
+    uint64_t pages;      /* whole pages in the file */
+    uint8_t *seen_bits;  /* one bit per page number up to last_page: seen */
+    uint64_t seen_count; /* count of seen pages */
     struct tree_walk trees[2 + VXC_LMDB_DATABASES_MAX]; /* free, main, named */
     size_t tree_count;
     /* leaves to visit; the note of each holds its lower and upper key bound */
-    struct vxc_sweep leaves;
+    struct vxc_page_queue leaves;
     /* overflow values to visit; the note of each holds its key and size (u32) */
-    struct vxc_sweep values;
+    struct vxc_page_queue values;
     struct vxc_error *err;
 };
 
 /* The separators around a leaf: lower <= key < upper. Empty at the ends of the tree. */
-struct bounds {
+struct key_bounds {
     struct vxc_slice lower, upper;
 };
 
-static int out_of_memory(struct walk *w)
+static int out_of_memory(struct file_walk *w)
 {
     return vxc_error_set(w->err, VXC_ENOMEM, "out of memory");
 }
 
-static int page_corrupt(struct walk *w, uint64_t page, const char *what)
+static int page_corrupt(struct file_walk *w, uint64_t page, const char *what)
 {
     return vxc_error_set(w->err, VXC_ECORRUPT, "%s: offset %" PRIu64 " (page %" PRIu64 "): %s",
                          w->path, page * w->meta->page_size, page, what);
 }
 
 /* Records `count` pages as seen; seeing one twice is corruption. `from` is the referring page. */
-static int mark_pages(struct walk *w, uint64_t first, uint64_t count, uint64_t from)
+static int record_pages_seen(struct file_walk *w, uint64_t first, uint64_t count, uint64_t from)
 {
     if (first < META_PAGES || first > w->meta->last_page ||
         count > w->meta->last_page + 1 - first) {
@@ -232,57 +232,57 @@ static int mark_pages(struct walk *w, uint64_t first, uint64_t count, uint64_t f
     for (uint64_t page = first; page < first + count; page++) {
         uint8_t bit = (uint8_t)(1u << (page % 8));
 
-        if ((w->marks[page / 8] & bit) != 0) {
+        if ((w->seen_bits[page / 8] & bit) != 0) {
             return page_corrupt(w, page, "the page is referenced twice");
         }
-        w->marks[page / 8] |= bit;
+        w->seen_bits[page / 8] |= bit;
     }
-    w->marked += count;
+    w->seen_count += count;
     return 0;
 }
 
-static const uint8_t *page_at(const struct walk *w, uint64_t number)
+static const uint8_t *page_at(const struct file_walk *w, uint64_t number)
 {
     return w->file.map + number * w->meta->page_size;
 }
 
-static uint64_t page_number_of(const struct walk *w, const uint8_t *page)
+static uint64_t page_number_of(const struct file_walk *w, const uint8_t *page)
 {
     return (uint64_t)(page - w->file.map) / w->meta->page_size;
 }
 
 /* Prefetches pages that do not go through a page queue. During a copy they are dropped after use,
  * because a cached page would split one of the later large reads in two. */
-static void read_pages(struct walk *w, uint64_t first, uint64_t count)
+static void prefetch_unqueued_pages(struct file_walk *w, uint64_t first, uint64_t count)
 {
     const size_t size = (size_t)(count * w->meta->page_size);
-    const enum vxc_cache_need need =
+    const enum vxc_cache_expected_use need =
         w->visitor->copy != NULL ? VXC_CACHE_USE_ONCE : VXC_CACHE_WILL_USE;
 
     if (count > 1 || !w->file.window.fits) { /* otherwise a page fault reads ahead */
         vxc_cache_window_prefetch(&w->file.window, page_at(w, first), size, need);
-        vxc_cache_window_use(&w->file.window, page_at(w, first), size);
+        vxc_cache_window_record_use(&w->file.window, page_at(w, first), size);
     }
 }
 
 /* Records a page of a tree as seen, without reading it. */
-static int claim_page(struct walk *w, uint64_t number, uint64_t from)
+static int record_tree_page_seen(struct file_walk *w, uint64_t number, uint64_t from)
 {
-    const int rv = mark_pages(w, number, 1, from);
+    const int rv = record_pages_seen(w, number, 1, from);
 
     return rv == 0 && number >= w->pages ? page_corrupt(w, number, "the file ends before this page")
                                          : rv;
 }
 
-static int open_page(struct walk *w, const struct tree_walk *t, uint64_t number, unsigned expected,
-                     const uint8_t **page)
+static int read_and_check_page(struct file_walk *w, const struct tree_walk *t, uint64_t number,
+                               unsigned expected, const uint8_t **page)
 {
     /* LMDB tolerates a branch with one child only in the free tree (ITS#8336). */
     const unsigned count_min = expected == PAGE_BRANCH && t->kind != KIND_FREE ? 2 : 1;
     const char *fault;
 
-    if (expected == PAGE_BRANCH || !t->is_swept) {
-        read_pages(w, number, 1);
+    if (expected == PAGE_BRANCH || !t->uses_page_queue) {
+        prefetch_unqueued_pages(w, number, 1);
     }
     *page = page_at(w, number);
     if (vxc_load_u64(*page) != number) {
@@ -295,19 +295,19 @@ static int open_page(struct walk *w, const struct tree_walk *t, uint64_t number,
     return fault == NULL ? 0 : page_corrupt(w, number, fault);
 }
 
-static bool is_copied(const struct walk *w, const struct tree_walk *t)
+static bool is_tree_copied(const struct file_walk *w, const struct tree_walk *t)
 {
     return w->visitor->copy != NULL && t->kind != KIND_FREE;
 }
 
-static int open_branch(struct walk *w, const struct tree_walk *t, uint64_t number,
-                       const uint8_t **page)
+static int read_and_check_branch(struct file_walk *w, const struct tree_walk *t, uint64_t number,
+                                 const uint8_t **page)
 {
-    const int rv = open_page(w, t, number, PAGE_BRANCH, page);
+    const int rv = read_and_check_page(w, t, number, PAGE_BRANCH, page);
 
-    return rv != 0 || !is_copied(w, t)
+    return rv != 0 || !is_tree_copied(w, t)
                ? rv
-               : vxc_pages_copy_note_branch(w->visitor->copy, number, *page, w->err);
+               : vxc_pages_copy_record_branch(w->visitor->copy, number, *page, w->err);
 }
 
 /* Keys of the free tree are transaction ids in the machine's byte order. */
@@ -326,24 +326,25 @@ static int compare_keys(const struct tree_walk *t, struct vxc_slice a, struct vx
 
 enum { NOTE_HEADER_SIZE = 3 }; /* index of the tree u8, key size u16 */
 
-static bool note_key(struct walk *w, struct vxc_sweep *sweep, const struct tree_walk *t,
-                     struct vxc_slice key)
+static bool append_key_to_notes(struct file_walk *w, struct vxc_page_queue *queue,
+                                const struct tree_walk *t, struct vxc_slice key)
 {
     uint8_t head[NOTE_HEADER_SIZE] = {(uint8_t)(t - w->trees)};
 
     vxc_store_u16(head + 1, (uint16_t)key.size);
-    return vxc_buffer_append(&sweep->notes, head, sizeof head) == 0 &&
-           vxc_buffer_append(&sweep->notes, key.data, key.size) == 0;
+    return vxc_buffer_append(&queue->notes, head, sizeof head) == 0 &&
+           vxc_buffer_append(&queue->notes, key.data, key.size) == 0;
 }
 
-static struct vxc_slice noted_key(const uint8_t *note)
+static struct vxc_slice key_from_note(const uint8_t *note)
 {
     return vxc_slice(note + NOTE_HEADER_SIZE, vxc_load_u16(note + 1));
 }
 
 /* ---- rows ---- */
 
-static int open_overflow(struct walk *w, uint64_t first, uint32_t size, struct vxc_slice *value)
+static int check_overflow_pages(struct file_walk *w, uint64_t first, uint32_t size,
+                                struct vxc_slice *value)
 {
     const uint8_t *page = page_at(w, first);
     /* A value that shrinks in the transaction that wrote it keeps all its pages. */
@@ -351,34 +352,34 @@ static int open_overflow(struct walk *w, uint64_t first, uint32_t size, struct v
 
     if (vxc_load_u64(page) != first ||
         (vxc_load_u16(page + 10) & ~(unsigned)PAGE_DIRTY) != PAGE_OVERFLOW ||
-        count < vxc_pages_for_value(w->meta->page_size, size)) {
+        count < vxc_pages_overflow_count(w->meta->page_size, size)) {
         return page_corrupt(w, first, "corrupt overflow page header");
     }
     if (count > w->pages - first) {
         return page_corrupt(w, first, "the file ends inside an overflow page run");
     }
     *value = vxc_slice(page + PAGE_HEADER_SIZE, size);
-    return mark_pages(w, first, count, first);
+    return record_pages_seen(w, first, count, first);
 }
 
-static int visit_free_record(struct walk *w, struct vxc_slice key, struct vxc_slice value,
+static int visit_free_record(struct file_walk *w, struct vxc_slice key, struct vxc_slice value,
                              uint64_t number)
 {
-    struct vxc_pages_list list;
+    struct vxc_pages_free_record list;
     uint64_t previous = UINT64_MAX;
 
-    if (!vxc_pages_list_decode(value, &list) || vxc_load_u64(key.data) > w->meta->txnid) {
+    if (!vxc_pages_free_record_decode(value, &list) || vxc_load_u64(key.data) > w->meta->txnid) {
         return page_corrupt(w, number, "corrupt free page list");
     }
     for (uint64_t i = 0; i < list.count; i++) {
-        uint64_t page = vxc_pages_list_at(&list, i);
+        uint64_t page = vxc_pages_free_record_page_at(&list, i);
         int rv;
 
         if (page >= previous) {
             return page_corrupt(w, number, "the free page list is out of order");
         }
         previous = page;
-        rv = mark_pages(w, page, 1, number);
+        rv = record_pages_seen(w, page, 1, number);
         if (rv != 0) {
             return rv;
         }
@@ -387,7 +388,7 @@ static int visit_free_record(struct walk *w, struct vxc_slice key, struct vxc_sl
 }
 
 /* Visits a record of the main tree: a database's name and tree descriptor. */
-static int visit_database(struct walk *w, const uint8_t *node, struct vxc_slice key,
+static int visit_database(struct file_walk *w, const uint8_t *node, struct vxc_slice key,
                           struct vxc_slice value, uint64_t number)
 {
     struct vxc_pages_tree tree;
@@ -407,13 +408,13 @@ static int visit_database(struct walk *w, const uint8_t *node, struct vxc_slice 
         .tree = tree,
         .name = key,
         .descriptor_page = number,
-        .is_swept =
+        .uses_page_queue =
             w->visitor->needs_order == NULL || !w->visitor->needs_order(w->visitor->data, key),
     };
     return 0;
 }
 
-static int visit_row(struct walk *w, const struct tree_walk *t, struct vxc_slice key,
+static int visit_row(struct file_walk *w, const struct tree_walk *t, struct vxc_slice key,
                      struct vxc_slice value, uint64_t number)
 {
     if (t->kind == KIND_FREE) {
@@ -426,35 +427,36 @@ static int visit_row(struct walk *w, const struct tree_walk *t, struct vxc_slice
     return 0;
 }
 
-static int visit_overflow(struct walk *w, const struct tree_walk *t, struct vxc_slice key,
+static int visit_overflow(struct file_walk *w, const struct tree_walk *t, struct vxc_slice key,
                           uint64_t first, uint32_t size)
 {
     struct vxc_slice value = {0};
-    int rv = open_overflow(w, first, size, &value);
+    int rv = check_overflow_pages(w, first, size, &value);
 
-    if (rv == 0 && is_copied(w, t)) {
-        rv = vxc_pages_copy_note_value(w->visitor->copy, first, page_at(w, first), size, w->err);
+    if (rv == 0 && is_tree_copied(w, t)) {
+        rv = vxc_pages_copy_record_overflow(w->visitor->copy, first, page_at(w, first), size,
+                                            w->err);
     }
     return rv != 0 ? rv : visit_row(w, t, key, value, first);
 }
 
 static int on_overflow(void *data, uint64_t first, const uint8_t *note)
 {
-    struct walk *w = data;
-    const struct vxc_slice key = noted_key(note);
+    struct file_walk *w = data;
+    const struct vxc_slice key = key_from_note(note);
 
     return visit_overflow(w, &w->trees[note[0]], key, first, vxc_load_u32(key.data + key.size));
 }
 
 /* Visits a row of leaf `number` whose value is in overflow pages, or queues it to be visited in
  * file order. */
-static int visit_or_queue_overflow(struct walk *w, const struct tree_walk *t, const uint8_t *node,
-                                   uint64_t number)
+static int visit_or_queue_overflow(struct file_walk *w, const struct tree_walk *t,
+                                   const uint8_t *node, uint64_t number)
 {
     const struct vxc_slice key = node_key(node);
     const uint32_t size = vxc_load_u32(node);
     const uint64_t first = vxc_load_u64(key.data + key.size);
-    const uint64_t count = vxc_pages_for_value(w->meta->page_size, size);
+    const uint64_t count = vxc_pages_overflow_count(w->meta->page_size, size);
     const size_t note_at = w->values.notes.size;
 
     if (first < META_PAGES || first > w->meta->last_page) {
@@ -463,21 +465,23 @@ static int visit_or_queue_overflow(struct walk *w, const struct tree_walk *t, co
     if (first + count > w->pages) {
         return page_corrupt(w, first, "the file ends inside an overflow page run");
     }
-    if (!t->is_swept) {
-        read_pages(w, first, count);
+    if (!t->uses_page_queue) {
+        prefetch_unqueued_pages(w, first, count);
     }
-    if (!t->is_swept || vxc_sweep_claim_gap(&w->leaves, first, count)) {
+    if (!t->uses_page_queue || vxc_page_queue_take_if_just_read(&w->leaves, first, count)) {
         return visit_overflow(w, t, key, first, size);
     }
-    if (!note_key(w, &w->values, t, key) ||
+    if (!append_key_to_notes(w, &w->values, t, key) ||
         vxc_buffer_append(&w->values.notes, node, sizeof size) != 0 ||
-        vxc_sweep_add(&w->values, first, count, note_at) != 0) {
+        vxc_page_queue_add(&w->values, first, count, note_at) != 0) {
         return out_of_memory(w);
     }
-    return vxc_sweep_is_due(&w->values) ? vxc_sweep_run(&w->values, w, on_overflow) : 0;
+    return vxc_page_queue_is_full(&w->values)
+               ? vxc_page_queue_visit_sorted(&w->values, w, on_overflow)
+               : 0;
 }
 
-static int visit_leaf_node(struct walk *w, const struct tree_walk *t, const uint8_t *node,
+static int visit_leaf_node(struct file_walk *w, const struct tree_walk *t, const uint8_t *node,
                            uint64_t number)
 {
     const struct vxc_slice key = node_key(node);
@@ -500,14 +504,15 @@ static int visit_leaf_node(struct walk *w, const struct tree_walk *t, const uint
 /* ---- leaves ---- */
 
 /* Adjacent leaves share a bound, so this also verifies the key order across leaves. */
-static int visit_leaf(struct walk *w, struct tree_walk *t, uint64_t number, struct bounds bounds)
+static int visit_leaf(struct file_walk *w, struct tree_walk *t, uint64_t number,
+                      struct key_bounds bounds)
 {
     struct vxc_slice previous = {0};
     const uint8_t *page = NULL;
-    int rv = open_page(w, t, number, PAGE_LEAF, &page);
+    int rv = read_and_check_page(w, t, number, PAGE_LEAF, &page);
 
-    if (rv == 0 && is_copied(w, t)) {
-        rv = vxc_pages_copy_note_leaf(w->visitor->copy, number, page, bounds.lower, w->err);
+    if (rv == 0 && is_tree_copied(w, t)) {
+        rv = vxc_pages_copy_record_leaf(w->visitor->copy, number, page, bounds.lower, w->err);
     }
     for (unsigned i = 0; rv == 0 && i < node_count(page); i++) {
         const uint8_t *node = node_at(page, i);
@@ -534,58 +539,59 @@ static int visit_leaf(struct walk *w, struct tree_walk *t, uint64_t number, stru
 
 static int on_leaf(void *data, uint64_t number, const uint8_t *note)
 {
-    struct walk *w = data;
-    const struct vxc_slice lower = noted_key(note);
+    struct file_walk *w = data;
+    const struct vxc_slice lower = key_from_note(note);
 
     return visit_leaf(w, &w->trees[note[0]], number,
-                      (struct bounds){lower, noted_key(lower.data + lower.size)});
+                      (struct key_bounds){lower, key_from_note(lower.data + lower.size)});
 }
 
 /* Visits a leaf, or queues it. Its lower bound is usually already in the notes, as the previous
  * leaf's upper bound. */
-static int visit_or_queue_leaf(struct walk *w, struct tree_walk *t, uint64_t number,
-                               struct bounds bounds)
+static int visit_or_queue_leaf(struct file_walk *w, struct tree_walk *t, uint64_t number,
+                               struct key_bounds bounds)
 {
-    struct vxc_sweep *leaves = &w->leaves;
+    struct vxc_page_queue *leaves = &w->leaves;
     size_t note_at = leaves->notes.size;
 
-    if (!t->is_swept) {
+    if (!t->uses_page_queue) {
         return visit_leaf(w, t, number, bounds);
     }
     if (note_at != 0 && bounds.lower.size != 0) {
         note_at -= NOTE_HEADER_SIZE + bounds.lower.size;
-    } else if (!note_key(w, leaves, t, bounds.lower)) {
+    } else if (!append_key_to_notes(w, leaves, t, bounds.lower)) {
         return out_of_memory(w);
     }
-    if (!note_key(w, leaves, t, bounds.upper) || vxc_sweep_add(leaves, number, 1, note_at) != 0) {
+    if (!append_key_to_notes(w, leaves, t, bounds.upper) ||
+        vxc_page_queue_add(leaves, number, 1, note_at) != 0) {
         return out_of_memory(w);
     }
-    return vxc_sweep_is_due(leaves) ? vxc_sweep_run(leaves, w, on_leaf) : 0;
+    return vxc_page_queue_is_full(leaves) ? vxc_page_queue_visit_sorted(leaves, w, on_leaf) : 0;
 }
 
 /* ---- trees ---- */
 
 /* Depth-first walk with an explicit stack of branch pages. All leaves are at the tree's depth. */
-static int descend(struct walk *w, struct tree_walk *t)
+static int walk_tree_depth_first(struct file_walk *w, struct tree_walk *t)
 {
     struct level {
         const uint8_t *page;
         unsigned child;
     } stack[DEPTH_MAX];
     unsigned levels = 0;
-    struct bounds bounds = {0};
+    struct key_bounds bounds = {0};
     uint64_t number = t->tree.root;
-    int rv = claim_page(w, number, t->descriptor_page);
+    int rv = record_tree_page_seen(w, number, t->descriptor_page);
 
     while (rv == 0) {
         if (levels + 1 < t->tree.depth) {
             stack[levels].child = 0;
-            rv = open_branch(w, t, number, &stack[levels++].page);
+            rv = read_and_check_branch(w, t, number, &stack[levels++].page);
         } else {
             while (levels > 0 && ++stack[levels - 1].child >= node_count(stack[levels - 1].page)) {
                 levels--;
             }
-            bounds = (struct bounds){.lower = bounds.upper};
+            bounds = (struct key_bounds){.lower = bounds.upper};
             if (levels == 0) {
                 return visit_or_queue_leaf(w, t, number, bounds);
             }
@@ -600,13 +606,13 @@ static int descend(struct walk *w, struct tree_walk *t)
             const struct level *parent = &stack[levels - 1];
 
             number = node_child(node_at(parent->page, parent->child));
-            rv = claim_page(w, number, page_number_of(w, parent->page));
+            rv = record_tree_page_seen(w, number, page_number_of(w, parent->page));
         }
     }
     return rv;
 }
 
-static int walk_tree(struct walk *w, struct tree_walk *t)
+static int walk_tree(struct file_walk *w, struct tree_walk *t)
 {
     const struct vxc_pages_tree *tree = &t->tree;
 
@@ -614,10 +620,10 @@ static int walk_tree(struct walk *w, struct tree_walk *t)
         (tree->root == VXC_PAGES_NONE) != (tree->depth == 0) || tree->depth > DEPTH_MAX) {
         return page_corrupt(w, t->descriptor_page, "corrupt B-tree descriptor");
     }
-    return tree->root == VXC_PAGES_NONE ? 0 : descend(w, t);
+    return tree->root == VXC_PAGES_NONE ? 0 : walk_tree_depth_first(w, t);
 }
 
-static int walk_all(struct walk *w)
+static int walk_all_trees(struct file_walk *w)
 {
     const uint64_t meta_page = w->meta->txnid & 1;
     int rv;
@@ -629,19 +635,19 @@ static int walk_all(struct walk *w)
     w->tree_count = 2;
     rv = walk_tree(w, &w->trees[0]);
     /* a large read may include free pages, so add them to the budget for gaps */
-    w->file.credit_bytes += w->marked * w->meta->page_size;
+    w->file.credit_bytes += w->seen_count * w->meta->page_size;
     for (size_t i = 1; rv == 0 && i < w->tree_count; i++) {
         rv = walk_tree(w, &w->trees[i]);
     }
-    rv = rv != 0 ? rv : vxc_sweep_run(&w->leaves, w, on_leaf);
-    rv = rv != 0 ? rv : vxc_sweep_run(&w->values, w, on_overflow);
+    rv = rv != 0 ? rv : vxc_page_queue_visit_sorted(&w->leaves, w, on_leaf);
+    rv = rv != 0 ? rv : vxc_page_queue_visit_sorted(&w->values, w, on_overflow);
     for (const struct tree_walk *t = w->trees; rv == 0 && t < w->trees + w->tree_count; t++) {
         if (t->entries != t->tree.entries) {
             rv = page_corrupt(w, t->descriptor_page,
                               "the row count of a B-tree does not match its descriptor");
         }
     }
-    if (rv == 0 && w->marked + META_PAGES != w->meta->last_page + 1) {
+    if (rv == 0 && w->seen_count + META_PAGES != w->meta->last_page + 1) {
         rv = page_corrupt(w, meta_page, "some pages are neither in use nor free");
     }
     return rv;
@@ -650,18 +656,18 @@ static int walk_all(struct walk *w)
 /* Sets the budget for reading unneeded pages between queued ones. If the file fits in memory,
  * nothing is read twice, so they cost nothing. Otherwise the budget limits the total reads to 1.35
  * times the file size. */
-static void plan_reads(struct walk *w, struct vxc_mapped_file file)
+static void init_page_queues(struct file_walk *w, struct vxc_mapped_file file)
 {
     const struct vxc_page_cache cache = vxc_page_cache_measure();
 
-    w->file = (struct vxc_sweep_file){
+    w->file = (struct vxc_page_queue_source){
         .map = file.map, .page_size = w->meta->page_size, .memory_bytes = cache.available_bytes};
     vxc_cache_window_open(&w->file.window, file, cache);
     w->file.credit_bytes = w->file.window.fits ? file.size : file.size / 10;
     w->leaves.file = w->values.file = &w->file;
 }
 
-static int walk_map(struct walk *w)
+static int walk_mapped_file(struct file_walk *w)
 {
     struct vxc_pages_copy *copy = w->visitor->copy;
     int rv;
@@ -669,15 +675,15 @@ static int walk_map(struct walk *w)
     if (copy != NULL) {
         vxc_pages_copy_begin_walk(copy);
     }
-    w->marks = vxc_calloc((size_t)(w->meta->last_page / 8 + 1), 1);
-    rv = w->marks == NULL ? out_of_memory(w) : walk_all(w);
+    w->seen_bits = vxc_calloc((size_t)(w->meta->last_page / 8 + 1), 1);
+    rv = w->seen_bits == NULL ? out_of_memory(w) : walk_all_trees(w);
     if (rv == 0 && copy != NULL) {
         vxc_pages_copy_end_walk(copy);
     }
-    vxc_sweep_deinit(&w->leaves);
-    vxc_sweep_deinit(&w->values);
+    vxc_page_queue_deinit(&w->leaves);
+    vxc_page_queue_deinit(&w->values);
     vxc_cache_window_close(&w->file.window);
-    vxc_free(w->marks);
+    vxc_free(w->seen_bits);
     return rv;
 }
 
@@ -685,7 +691,7 @@ int vxc_pages_walk(struct vxc_mapped_file file, const char *path, const struct v
                    const struct vxc_pages_visitor *visitor, struct vxc_error *err)
 {
     const size_t size = (size_t)meta->file_size;
-    struct walk w = {.path = path, .meta = meta, .visitor = visitor, .err = err};
+    struct file_walk w = {.path = path, .meta = meta, .visitor = visitor, .err = err};
     void *map;
     int rv = check_file_size(path, meta, err);
 
@@ -694,8 +700,8 @@ int vxc_pages_walk(struct vxc_mapped_file file, const char *path, const struct v
     }
     w.pages = meta->file_size / meta->page_size;
     if (file.map != NULL && file.size >= meta->file_size) {
-        plan_reads(&w, (struct vxc_mapped_file){file.fd, file.map, meta->file_size});
-        return walk_map(&w);
+        init_page_queues(&w, (struct vxc_mapped_file){file.fd, file.map, meta->file_size});
+        return walk_mapped_file(&w);
     }
     errno = ENOMEM; /* if the file is larger than the address space */
     map =
@@ -704,11 +710,11 @@ int vxc_pages_walk(struct vxc_mapped_file file, const char *path, const struct v
         return vxc_error_set(err, vxc_error_from_errno(errno), "%s: mmap: %s", path,
                              strerror(errno));
     }
-    plan_reads(&w, (struct vxc_mapped_file){file.fd, map, size});
+    init_page_queues(&w, (struct vxc_mapped_file){file.fd, map, size});
     if (!w.file.window.fits) {
         (void)madvise(map, size, MADV_RANDOM); /* advice only */
     }
-    rv = walk_map(&w);
+    rv = walk_mapped_file(&w);
     (void)munmap(map, size);
     return rv;
 }

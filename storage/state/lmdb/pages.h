@@ -41,21 +41,22 @@ struct vxc_pages_meta {
 };
 
 /* A record of the free list: page numbers in descending order. */
-struct vxc_pages_list {
+struct vxc_pages_free_record {
     uint64_t count;
     const uint8_t *numbers; /* borrowed from the record */
 };
 
 /* False if the record is malformed. */
-bool vxc_pages_list_decode(struct vxc_slice record, struct vxc_pages_list *list);
+bool vxc_pages_free_record_decode(struct vxc_slice record, struct vxc_pages_free_record *list);
 
-static inline uint64_t vxc_pages_list_at(const struct vxc_pages_list *list, uint64_t index)
+static inline uint64_t vxc_pages_free_record_page_at(const struct vxc_pages_free_record *list,
+                                                     uint64_t index)
 {
     return vxc_load_u64(list->numbers + 8 * index);
 }
 
 /* The number of overflow pages that a value of `size` bytes needs. */
-uint64_t vxc_pages_for_value(uint64_t page_size, uint64_t size);
+uint64_t vxc_pages_overflow_count(uint64_t page_size, uint64_t size);
 
 /* Reads and checks the meta pages of `fd` (`path` is for messages). VXC_ECORRUPT with the offset,
  * VXC_EFOREIGN if it is not an LMDB file, VXC_EVERSION, VXC_EIO. */

@@ -4,16 +4,16 @@
 
 #include "base/minmax.h"
 
-struct search {
+struct reader_table_scan {
     int own_pid;
     struct vxc_lmdb_readers readers;
 };
 
 /* A slot is "PID THREAD TXNID", with "-" for a reset transaction. No other line starts with a
  * number. */
-static int on_line(const char *line, void *data)
+static int parse_reader_line(const char *line, void *data)
 {
-    struct search *search = data;
+    struct reader_table_scan *search = data;
     struct vxc_lmdb_readers *readers = &search->readers;
     char *at;
     char *end;
@@ -40,9 +40,9 @@ static int on_line(const char *line, void *data)
 
 struct vxc_lmdb_readers vxc_lmdb_readers(MDB_env *env, int own_pid)
 {
-    struct search search = {own_pid,
-                            {.own_txnid = VXC_LMDB_NO_TXN, .other_txnid = VXC_LMDB_NO_TXN}};
+    struct reader_table_scan search = {
+        own_pid, {.own_txnid = VXC_LMDB_NO_TXN, .other_txnid = VXC_LMDB_NO_TXN}};
 
-    (void)mdb_reader_list(env, on_line, &search); /* fails only if the callback does */
+    (void)mdb_reader_list(env, parse_reader_line, &search); /* fails only if the callback does */
     return search.readers;
 }

@@ -51,13 +51,13 @@ uint64_t vxc_lmdb_meta_offset(MDB_txn *txn)
 /* ---- the free list ---- */
 
 /* If `bits` is NULL, only counts the pages. */
-static int add_record(void *data, const struct vxc_pages_list *list)
+static int add_record_to_free_set(void *data, const struct vxc_pages_free_record *list)
 {
     struct vxc_lmdb_free_set *set = data;
 
     set->count += list->count;
     for (uint64_t i = 0; set->bits != NULL && i < list->count; i++) {
-        const uint64_t page = vxc_pages_list_at(list, i);
+        const uint64_t page = vxc_pages_free_record_page_at(list, i);
 
         if (page >= set->pages) {
             return MDB_CORRUPTED;
@@ -68,7 +68,7 @@ static int add_record(void *data, const struct vxc_pages_list *list)
 }
 
 static int walk_free_list(MDB_txn *txn, uint64_t first_txnid, uint64_t final_txnid,
-                          int (*on_record)(void *data, const struct vxc_pages_list *list),
+                          int (*on_record)(void *data, const struct vxc_pages_free_record *list),
                           void *data)
 {
     MDB_val key = {sizeof first_txnid, &first_txnid};
@@ -82,9 +82,9 @@ static int walk_free_list(MDB_txn *txn, uint64_t first_txnid, uint64_t final_txn
     rc = mdb_cursor_get(cursor, &key, &value, MDB_SET_RANGE);
     while (rc == 0 && key.mv_size == sizeof final_txnid &&
            vxc_load_u64(key.mv_data) <= final_txnid) {
-        struct vxc_pages_list list;
+        struct vxc_pages_free_record list;
 
-        rc = vxc_pages_list_decode(vxc_slice(value.mv_data, (size_t)value.mv_size), &list)
+        rc = vxc_pages_free_record_decode(vxc_slice(value.mv_data, (size_t)value.mv_size), &list)
                  ? on_record(data, &list)
                  : MDB_CORRUPTED;
         rc = rc != 0 ? rc : mdb_cursor_get(cursor, &key, &value, MDB_NEXT);
@@ -96,7 +96,7 @@ static int walk_free_list(MDB_txn *txn, uint64_t first_txnid, uint64_t final_txn
 int vxc_lmdb_count_free(MDB_txn *txn, uint64_t first_txnid, uint64_t *count)
 {
     struct vxc_lmdb_free_set set = {0};
-    const int rc = walk_free_list(txn, first_txnid, UINT64_MAX, add_record, &set);
+    const int rc = walk_free_list(txn, first_txnid, UINT64_MAX, add_record_to_free_set, &set);
 
     if (rc == 0) {
         *count = set.count;
@@ -110,7 +110,8 @@ int vxc_lmdb_free_set_read(MDB_txn *txn, uint64_t final_txnid, struct vxc_lmdb_f
     int rc;
 
     found.bits = vxc_calloc((size_t)(found.pages / WORD_BITS + 1), sizeof *found.bits);
-    rc = found.bits == NULL ? ENOMEM : walk_free_list(txn, 0, final_txnid, add_record, &found);
+    rc = found.bits == NULL ? ENOMEM
+                            : walk_free_list(txn, 0, final_txnid, add_record_to_free_set, &found);
     if (rc != 0) {
         vxc_lmdb_free_set_deinit(&found);
         return rc;
@@ -120,14 +121,15 @@ int vxc_lmdb_free_set_read(MDB_txn *txn, uint64_t final_txnid, struct vxc_lmdb_f
 }
 
 /* A record lists its pages in descending order. */
-static int visit_record(void *data, const struct vxc_pages_list *list)
+static int visit_runs_of_free_record(void *data, const struct vxc_pages_free_record *list)
 {
-    const struct vxc_lmdb_run_visitor *visitor = data;
+    const struct vxc_lmdb_page_run_visitor *visitor = data;
 
     for (uint64_t left = list->count; left > 0;) {
-        struct vxc_lmdb_run run = {vxc_pages_list_at(list, --left), 1};
+        struct vxc_lmdb_page_run run = {vxc_pages_free_record_page_at(list, --left), 1};
 
-        for (; left > 0 && vxc_pages_list_at(list, left - 1) == run.first + run.count; left--) {
+        for (; left > 0 && vxc_pages_free_record_page_at(list, left - 1) == run.first + run.count;
+             left--) {
             run.count++;
         }
         visitor->on_run(visitor->data, run);
@@ -135,9 +137,10 @@ static int visit_record(void *data, const struct vxc_pages_list *list)
     return 0;
 }
 
-int vxc_lmdb_visit_free(MDB_txn *txn, uint64_t first_txnid, struct vxc_lmdb_run_visitor visitor)
+int vxc_lmdb_visit_free(MDB_txn *txn, uint64_t first_txnid,
+                        struct vxc_lmdb_page_run_visitor visitor)
 {
-    return walk_free_list(txn, first_txnid, UINT64_MAX, visit_record, &visitor);
+    return walk_free_list(txn, first_txnid, UINT64_MAX, visit_runs_of_free_record, &visitor);
 }
 
 /* Returns the first page from `page` on whose state matches `is_free`, or set->pages. */
@@ -154,7 +157,7 @@ static uint64_t find_page(const struct vxc_lmdb_free_set *set, uint64_t page, bo
     return set->pages;
 }
 
-bool vxc_lmdb_free_set_next(const struct vxc_lmdb_free_set *set, struct vxc_lmdb_run *run)
+bool vxc_lmdb_free_set_next(const struct vxc_lmdb_free_set *set, struct vxc_lmdb_page_run *run)
 {
     run->first = find_page(set, run->first + run->count, true);
     run->count = find_page(set, run->first, false) - run->first;

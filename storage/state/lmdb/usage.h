@@ -30,12 +30,12 @@ struct vxc_lmdb_free_set {
     uint64_t *bits; /* one per page of the file; owned */
 };
 
-struct vxc_lmdb_run {
+struct vxc_lmdb_page_run {
     uint64_t first, count; /* pages */
 };
 
-struct vxc_lmdb_run_visitor {
-    void (*on_run)(void *data, struct vxc_lmdb_run run);
+struct vxc_lmdb_page_run_visitor {
+    void (*on_run)(void *data, struct vxc_lmdb_page_run run);
     void *data;
 };
 
@@ -43,13 +43,14 @@ struct vxc_lmdb_run_visitor {
 int vxc_lmdb_count_free(MDB_txn *txn, uint64_t first_txnid, uint64_t *count);
 /* Visits the runs of pages in the records from `first_txnid` on. They are not checked against the
  * file size. */
-int vxc_lmdb_visit_free(MDB_txn *txn, uint64_t first_txnid, struct vxc_lmdb_run_visitor visitor);
+int vxc_lmdb_visit_free(MDB_txn *txn, uint64_t first_txnid,
+                        struct vxc_lmdb_page_run_visitor visitor);
 
 /* Merges the records up to and including `final_txnid`. */
 int vxc_lmdb_free_set_read(MDB_txn *txn, uint64_t final_txnid, struct vxc_lmdb_free_set *set);
 /* Advances *run, which starts as zeros, to the next run of free pages in the order in which LMDB
  * searches them. False after the last. */
-bool vxc_lmdb_free_set_next(const struct vxc_lmdb_free_set *set, struct vxc_lmdb_run *run);
+bool vxc_lmdb_free_set_next(const struct vxc_lmdb_free_set *set, struct vxc_lmdb_page_run *run);
 void vxc_lmdb_free_set_deinit(struct vxc_lmdb_free_set *set);
 
 #endif

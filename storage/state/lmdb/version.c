@@ -18,7 +18,7 @@ unsigned vxc_store_lmdb_version(void)
     return (unsigned)(major * 10000 + minor * 100 + patch);
 }
 
-int vxc_store_check_lmdb(struct vxc_error *err)
+int vxc_store_check_lmdb_version(struct vxc_error *err)
 {
     const unsigned version = vxc_store_lmdb_version();
 

@@ -17,7 +17,7 @@ enum {
 
 /* An LMDB write transaction in progress. The cursor follows the sorted changes, so that each leaf
  * page is visited once. */
-struct commit {
+struct write_transaction {
     struct vxc_store *store;
     const struct vxc_store_changes *changes;
     MDB_txn *txn;
@@ -25,14 +25,14 @@ struct commit {
     enum vxc_database db;
     struct vxc_row_key last; /* greatest key of the database before this commit */
     bool appending;          /* this change and all later ones sort after `last` */
-    struct vxc_store_sums sums;
+    struct vxc_store_checksum_sums sums;
     bool garbage_left;
     uint64_t pages;         /* upper bound on the pages written */
     uint64_t pages_spilled; /* value of `pages` at the last spill */
     uint64_t added_bytes;   /* growth not yet counted in `pages`; less than a page */
 };
 
-struct header {
+struct object_header {
     bool found;
     uint64_t checksum;
     uint64_t generation;
@@ -54,7 +54,7 @@ static uint64_t checksum_of_change(const struct vxc_store_change *change)
     return vxc_row_checksum(change->db, change->key, change->value);
 }
 
-static struct vxc_store_change change_at(const struct commit *c, size_t at,
+static struct vxc_store_change change_at(const struct write_transaction *c, size_t at,
                                          struct vxc_row_key *buffer)
 {
     return c->changes->get(c->changes->data, at, buffer);
@@ -63,7 +63,7 @@ static struct vxc_store_change change_at(const struct commit *c, size_t at,
 /* ---- rows ---- */
 
 /* Moves the cursor to the stored row. While appending, returns MDB_NOTFOUND without a search. */
-static int find_stored_row(struct commit *c, struct vxc_slice key, MDB_val *old)
+static int find_stored_row(struct write_transaction *c, struct vxc_slice key, MDB_val *old)
 {
     MDB_val k = to_val(key);
     int rc;
@@ -81,7 +81,7 @@ static int find_stored_row(struct commit *c, struct vxc_slice key, MDB_val *old)
     return rc;
 }
 
-static int spill_if_due(struct commit *c)
+static int spill_if_due(struct write_transaction *c)
 {
     const uint64_t pages = c->pages - c->pages_spilled;
 
@@ -93,8 +93,8 @@ static int spill_if_due(struct commit *c)
 }
 
 /* Writes checksum and body directly into the page. *value points there until the next write. */
-static int put_row(struct commit *c, const struct vxc_store_change *change, unsigned flags,
-                   uint8_t **value)
+static int put_row(struct write_transaction *c, const struct vxc_store_change *change,
+                   unsigned flags, uint8_t **value)
 {
     MDB_val k = to_val(change->key);
     MDB_val v = {VXC_ROW_CHECKSUM_SIZE + change->value.size, NULL};
@@ -112,7 +112,8 @@ static int put_row(struct commit *c, const struct vxc_store_change *change, unsi
 
 /* Whether a put went into a page that the transaction had already copied, which is the usual case
  * in a large commit. A page that is copied now moves from the file's mapping to the heap. */
-static bool stayed_in_page(const struct commit *c, const void *old, const void *value)
+static bool was_updated_in_same_page(const struct write_transaction *c, const void *old,
+                                     const void *value)
 {
     const uintptr_t from = (uintptr_t)old;
     const uintptr_t to = (uintptr_t)value;
@@ -122,7 +123,8 @@ static bool stayed_in_page(const struct commit *c, const void *old, const void *
 
 /* Estimates the pages that a put modifies. Even if it copies no page, it can split one, so its
  * bytes count twice: pages are half full at worst. */
-static void count_put(struct commit *c, const struct vxc_store_change *change, bool copied)
+static void count_pages_of_put(struct write_transaction *c, const struct vxc_store_change *change,
+                               bool copied)
 {
     const uint64_t size = VXC_ROW_CHECKSUM_SIZE + change->value.size;
 
@@ -136,7 +138,8 @@ static void count_put(struct commit *c, const struct vxc_store_change *change, b
 }
 
 /* Puts or deletes one row, and replaces its old checksum in *sum with the new one. */
-static int commit_row(struct commit *c, const struct vxc_store_change *change, uint64_t *sum)
+static int commit_row(struct write_transaction *c, const struct vxc_store_change *change,
+                      uint64_t *sum)
 {
     MDB_val old = {0, NULL};
     uint8_t *value;
@@ -160,15 +163,16 @@ static int commit_row(struct commit *c, const struct vxc_store_change *change, u
     rc = put_row(c, change, c->appending ? MDB_APPEND : 0, &value);
     if (rc == 0) {
         *sum += vxc_load_u64(value);
-        count_put(c, change, !c->appending && !stayed_in_page(c, old.mv_data, value));
+        count_pages_of_put(c, change,
+                           !c->appending && !was_updated_in_same_page(c, old.mv_data, value));
     }
     return rc;
 }
 
 /* ---- local rows: meta and garbage ---- */
 
-static int put_local_row(struct commit *c, enum vxc_database db, struct vxc_slice key,
-                         struct vxc_slice body, bool counted)
+static int put_node_local_row(struct write_transaction *c, enum vxc_database db,
+                              struct vxc_slice key, struct vxc_slice body, bool counted)
 {
     MDB_val k = to_val(key);
     MDB_val old;
@@ -199,7 +203,7 @@ static int put_local_row(struct commit *c, enum vxc_database db, struct vxc_slic
     return 0;
 }
 
-static int add_garbage(struct commit *c, uint64_t object_id, uint64_t generation)
+static int add_garbage(struct write_transaction *c, uint64_t object_id, uint64_t generation)
 {
     uint8_t key[VXC_STORE_GARBAGE_KEY_SIZE];
 
@@ -207,31 +211,33 @@ static int add_garbage(struct commit *c, uint64_t object_id, uint64_t generation
     vxc_store_be64(key + 1, object_id);
     vxc_store_be64(key + 9, generation);
     c->garbage_left = true;
-    return put_local_row(c, VXC_DB_GARBAGE, vxc_slice(key, sizeof key), vxc_slice(NULL, 0), true);
+    return put_node_local_row(c, VXC_DB_GARBAGE, vxc_slice(key, sizeof key), vxc_slice(NULL, 0),
+                              true);
 }
 
-static int write_meta(struct commit *c, const struct vxc_store_meta *meta)
+static int write_meta(struct write_transaction *c, const struct vxc_store_meta *meta)
 {
     uint8_t body[VXC_STORE_COMMIT_SIZE];
-    int rc = put_local_row(c, VXC_DB_META, vxc_slice_of_string(VXC_STORE_KEY_CONFIGURATION),
-                           meta->configuration, true);
+    int rc = put_node_local_row(c, VXC_DB_META, vxc_slice_of_string(VXC_STORE_KEY_CONFIGURATION),
+                                meta->configuration, true);
 
     if (rc != 0) {
         return rc;
     }
-    vxc_store_commit_encode(meta, &c->sums, body);
-    return put_local_row(c, VXC_DB_META, vxc_slice_of_string(VXC_STORE_KEY_COMMIT),
-                         vxc_slice(body, sizeof body), false);
+    vxc_store_encode_commit_row(meta, &c->sums, body);
+    return put_node_local_row(c, VXC_DB_META, vxc_slice_of_string(VXC_STORE_KEY_COMMIT),
+                              vxc_slice(body, sizeof body), false);
 }
 
 /* ---- objects ---- */
 
-static int find_header(struct commit *c, struct vxc_slice key, struct header *header)
+static int find_header(struct write_transaction *c, struct vxc_slice key,
+                       struct object_header *header)
 {
     MDB_val old;
     int rc = find_stored_row(c, key, &old);
 
-    *header = (struct header){0};
+    *header = (struct object_header){0};
     if (rc == MDB_NOTFOUND) {
         return 0;
     }
@@ -242,7 +248,7 @@ static int find_header(struct commit *c, struct vxc_slice key, struct header *he
         return MDB_CORRUPTED;
     }
     const uint8_t *body = (const uint8_t *)old.mv_data + VXC_ROW_CHECKSUM_SIZE;
-    *header = (struct header){
+    *header = (struct object_header){
         .found = true,
         .checksum = checksum_of(old),
         .generation = vxc_load_u64(body),
@@ -251,20 +257,20 @@ static int find_header(struct commit *c, struct vxc_slice key, struct header *he
     return 0;
 }
 
-static int put_header(struct commit *c, const struct vxc_store_change *change, unsigned flags,
-                      uint64_t digest)
+static int put_header(struct write_transaction *c, const struct vxc_store_change *change,
+                      unsigned flags, uint64_t digest)
 {
     uint8_t *value;
     int rc = put_row(c, change, flags, &value);
 
     if (rc == 0) {
         vxc_store_u64(value + VXC_ROW_CHECKSUM_SIZE + VXC_ROW_DIGEST_OFFSET, digest);
-        count_put(c, change, true);
+        count_pages_of_put(c, change, true);
     }
     return rc;
 }
 
-static int delete_header(struct commit *c, struct vxc_slice key)
+static int delete_header(struct write_transaction *c, struct vxc_slice key)
 {
     MDB_val k = to_val(key);
     MDB_val old;
@@ -273,7 +279,8 @@ static int delete_header(struct commit *c, struct vxc_slice key)
     return rc != 0 ? rc : mdb_cursor_del(c->cursor, 0);
 }
 
-static bool belongs_to(const struct vxc_store_change *change, const struct vxc_store_change *header)
+static bool is_of_same_object(const struct vxc_store_change *change,
+                              const struct vxc_store_change *header)
 {
     return change->db == header->db && change->key.size >= VXC_ROW_OBJECT_ID_SIZE &&
            memcmp(change->key.data, header->key.data, VXC_ROW_OBJECT_ID_SIZE) == 0;
@@ -281,15 +288,15 @@ static bool belongs_to(const struct vxc_store_change *change, const struct vxc_s
 
 /* Writes the elements of the header's generation, starting at change `at`. *end is the position
  * after the object's changes. */
-static int commit_elements(struct commit *c, const struct vxc_store_change *header, size_t at,
-                           uint64_t *digest, size_t *end)
+static int commit_elements(struct write_transaction *c, const struct vxc_store_change *header,
+                           size_t at, uint64_t *digest, size_t *end)
 {
     for (; at < c->changes->count; at++) {
         VXC_UNINITIALIZED struct vxc_row_key buffer;
         const struct vxc_store_change element = change_at(c, at, &buffer);
         int rc;
 
-        if (!belongs_to(&element, header)) {
+        if (!is_of_same_object(&element, header)) {
             break;
         }
         vxc_check(element.key.size >= VXC_ROW_ELEMENT_KEY_MIN);
@@ -308,10 +315,10 @@ static int commit_elements(struct commit *c, const struct vxc_store_change *head
 
 /* Writes an object's header, which sorts first, and its elements. The header is written last, when
  * the digest is known. A new header is also written first, to keep appending in key order. */
-static int commit_object(struct commit *c, const struct vxc_store_change *change, size_t at,
-                         size_t *end)
+static int commit_object(struct write_transaction *c, const struct vxc_store_change *change,
+                         size_t at, size_t *end)
 {
-    struct header old;
+    struct object_header old;
     bool same_generation;
     uint64_t digest;
     int rc;
@@ -355,7 +362,7 @@ static bool has_prefix(MDB_val key, struct vxc_slice prefix)
 
 /* Reads the pages of the next rows, and returns the number of rows. The deleting cursor cannot do
  * that, because it sees only copies of pages. Freeing a value reads only its first page. */
-static size_t prefetch_garbage(struct commit *c, MDB_dbi dbi, struct vxc_slice prefix,
+static size_t prefetch_garbage(struct write_transaction *c, MDB_dbi dbi, struct vxc_slice prefix,
                                size_t budget)
 {
     struct vxc_read_ahead *ahead = &c->store->writer.read_ahead;
@@ -374,7 +381,7 @@ static size_t prefetch_garbage(struct commit *c, MDB_dbi dbi, struct vxc_slice p
                 break;
             }
             v.mv_size = v.mv_size <= RECLAIM_AHEAD_VALUE_BYTES_MAX ? v.mv_size : 0;
-            vxc_read_ahead_step(ahead, &leaf, k, v);
+            vxc_read_ahead_on_row(ahead, &leaf, k, v);
         }
     }
     mdb_cursor_close(cursor);
@@ -382,8 +389,8 @@ static size_t prefetch_garbage(struct commit *c, MDB_dbi dbi, struct vxc_slice p
 }
 
 /* Deletes at most *budget rows whose key begins with `prefix`. Sets *emptied if none is left. */
-static int reclaim_prefix(struct commit *c, MDB_dbi dbi, struct vxc_slice prefix, size_t *budget,
-                          bool *emptied)
+static int delete_rows_with_prefix(struct write_transaction *c, MDB_dbi dbi,
+                                   struct vxc_slice prefix, size_t *budget, bool *emptied)
 {
     MDB_cursor *cursor;
     MDB_val k = to_val(prefix);
@@ -420,7 +427,7 @@ static int reclaim_prefix(struct commit *c, MDB_dbi dbi, struct vxc_slice prefix
     return rc == MDB_NOTFOUND ? 0 : rc;
 }
 
-static int reclaim(struct commit *c)
+static int delete_garbage_rows(struct write_transaction *c)
 {
     size_t budget = VXC_RECLAIM_ROWS_PER_COMMIT;
     MDB_cursor *cursor;
@@ -448,8 +455,8 @@ static int reclaim(struct commit *c)
         uint8_t prefix[VXC_ROW_ELEMENT_KEY_MIN];
         uint64_t checksum = checksum_of(v);
         memcpy(prefix, key + 1, sizeof prefix);
-        rc = reclaim_prefix(c, c->store->dbis[key[0]], vxc_slice(prefix, sizeof prefix), &budget,
-                            &emptied);
+        rc = delete_rows_with_prefix(c, c->store->dbis[key[0]], vxc_slice(prefix, sizeof prefix),
+                                     &budget, &emptied);
         if (rc == 0 && emptied) {
             c->sums.local -= checksum;
             rc = mdb_cursor_del(cursor, 0);
@@ -465,7 +472,7 @@ static int reclaim(struct commit *c)
 
 /* ---- transactions ---- */
 
-static int enter_database(struct commit *c, enum vxc_database db)
+static int enter_database(struct write_transaction *c, enum vxc_database db)
 {
     MDB_val k;
     MDB_val v;
@@ -497,7 +504,7 @@ static int enter_database(struct commit *c, enum vxc_database db)
     return rc;
 }
 
-static void check_change(const struct vxc_store_change *change)
+static void assert_change_is_valid(const struct vxc_store_change *change)
 {
     vxc_check((unsigned)change->db < VXC_DB_COUNT && change->db != VXC_DB_GARBAGE);
     vxc_check(change->key.size > 0 && change->key.size <= VXC_ROW_KEY_SIZE_MAX);
@@ -505,7 +512,7 @@ static void check_change(const struct vxc_store_change *change)
               memcmp(change->key.data, VXC_STORE_KEY_PREFIX, sizeof VXC_STORE_KEY_PREFIX - 1) != 0);
 }
 
-static int commit_rows(struct commit *c)
+static int commit_rows(struct write_transaction *c)
 {
     size_t at = 0;
     int rc = 0;
@@ -515,7 +522,7 @@ static int commit_rows(struct commit *c)
         VXC_UNINITIALIZED struct vxc_row_key buffer;
         const struct vxc_store_change change = change_at(c, at, &buffer);
 
-        check_change(&change);
+        assert_change_is_valid(&change);
         if (change.db != c->db) {
             rc = enter_database(c, change.db);
             if (rc != 0) {
@@ -546,7 +553,7 @@ static int classify_write_error(int rc)
 /* If writing the meta page runs out of space, LMDB marks the environment as failed, which stops the
  * node. On a copy-on-write file system, that may be the only write that needs space. So one byte of
  * the meta page that this commit replaces is rewritten first, while a failure is still harmless. */
-static int probe_meta_page_write(const struct commit *c)
+static int probe_meta_page_write(const struct write_transaction *c)
 {
     mdb_filehandle_t fd;
     uint8_t byte;
@@ -562,7 +569,7 @@ static int probe_meta_page_write(const struct commit *c)
 
 /* Commits the transaction, or aborts it if `rc` is an error. Updates the writer's state on
  * success. */
-static int finish_transaction(struct commit *c, int rc, uint64_t applied_index)
+static int finish_transaction(struct write_transaction *c, int rc, uint64_t applied_index)
 {
     struct vxc_store_writer *writer = &c->store->writer;
 
@@ -589,11 +596,11 @@ static int finish_transaction(struct commit *c, int rc, uint64_t applied_index)
 }
 
 /* On success, holds commit_mutex until finish_transaction(). */
-static int begin_transaction(struct commit *c, struct vxc_store *store)
+static int begin_transaction(struct write_transaction *c, struct vxc_store *store)
 {
     int rc;
 
-    *c = (struct commit){
+    *c = (struct write_transaction){
         .store = store, .sums = store->writer.sums, .garbage_left = store->writer.garbage_left};
     vxc_store_drop_freed_pages(store);
     (void)pthread_mutex_lock(&store->commit_mutex);
@@ -606,7 +613,7 @@ static int begin_transaction(struct commit *c, struct vxc_store *store)
     return rc;
 }
 
-void vxc_store_prepare_job(struct vxc_store_job *job)
+void vxc_store_sort_job_changes(struct vxc_store_job *job)
 {
     if (!job->sorted) {
         job->changes.sort(job->changes.data);
@@ -616,10 +623,10 @@ void vxc_store_prepare_job(struct vxc_store_job *job)
 
 int vxc_store_commit_job(struct vxc_store *store, struct vxc_store_job *job)
 {
-    struct commit c;
+    struct write_transaction c;
     int rc;
 
-    vxc_store_prepare_job(job);
+    vxc_store_sort_job_changes(job);
     rc = begin_transaction(&c, store);
     if (rc != 0) {
         return rc;
@@ -630,7 +637,7 @@ int vxc_store_commit_job(struct vxc_store *store, struct vxc_store_job *job)
         rc = vxc_store_spill(store, c.txn, c.pages - c.pages_spilled);
     }
     if (rc == 0) {
-        rc = reclaim(&c);
+        rc = delete_garbage_rows(&c);
     }
     if (rc == 0) {
         rc = write_meta(&c, &job->meta);
@@ -639,11 +646,11 @@ int vxc_store_commit_job(struct vxc_store *store, struct vxc_store_job *job)
 }
 
 /* Also rewrites the commit row, because deleting garbage rows changes the local sum. */
-int vxc_store_commit_reclaim(struct vxc_store *store)
+int vxc_store_commit_garbage_deletion(struct vxc_store *store)
 {
     struct vxc_store_meta meta = {0};
-    struct vxc_store_sums sums;
-    struct commit c;
+    struct vxc_store_checksum_sums sums;
+    struct write_transaction c;
     MDB_val k = to_val(vxc_slice_of_string(VXC_STORE_KEY_COMMIT));
     MDB_val v;
     int rc = begin_transaction(&c, store);
@@ -651,7 +658,7 @@ int vxc_store_commit_reclaim(struct vxc_store *store)
     if (rc != 0) {
         return rc;
     }
-    rc = reclaim(&c);
+    rc = delete_garbage_rows(&c);
     if (rc == 0) {
         rc = mdb_get(c.txn, store->dbis[VXC_DB_META], &k, &v);
     }
@@ -661,12 +668,12 @@ int vxc_store_commit_reclaim(struct vxc_store *store)
 
         if (vxc_store_row_decode(VXC_DB_META, vxc_slice_of_string(VXC_STORE_KEY_COMMIT), v, &body,
                                  NULL) != 0 ||
-            vxc_store_commit_decode(body, &meta, &sums, NULL) != 0) {
+            vxc_store_decode_commit_row(body, &meta, &sums, NULL) != 0) {
             rc = MDB_CORRUPTED;
         } else {
-            vxc_store_commit_encode(&meta, &c.sums, raw);
-            rc = put_local_row(&c, VXC_DB_META, vxc_slice_of_string(VXC_STORE_KEY_COMMIT),
-                               vxc_slice(raw, sizeof raw), false);
+            vxc_store_encode_commit_row(&meta, &c.sums, raw);
+            rc = put_node_local_row(&c, VXC_DB_META, vxc_slice_of_string(VXC_STORE_KEY_COMMIT),
+                                    vxc_slice(raw, sizeof raw), false);
         }
     }
     return finish_transaction(&c, rc, store->writer.applied_index);
@@ -676,7 +683,7 @@ int vxc_store_commit_initial_rows(struct vxc_store *store)
 {
     static const struct vxc_store_meta meta = {0};
     uint8_t format[VXC_STORE_FORMAT_SIZE];
-    struct commit c;
+    struct write_transaction c;
     int rc = begin_transaction(&c, store);
 
     if (rc != 0) {
@@ -684,8 +691,8 @@ int vxc_store_commit_initial_rows(struct vxc_store *store)
     }
     memcpy(format, VXC_STORE_FORMAT_MAGIC, 8);
     vxc_store_u32(format + 8, VXC_STORE_FORMAT_VERSION);
-    rc = put_local_row(&c, VXC_DB_META, vxc_slice_of_string(VXC_STORE_KEY_FORMAT),
-                       vxc_slice(format, sizeof format), true);
+    rc = put_node_local_row(&c, VXC_DB_META, vxc_slice_of_string(VXC_STORE_KEY_FORMAT),
+                            vxc_slice(format, sizeof format), true);
     if (rc == 0) {
         rc = write_meta(&c, &meta);
     }

@@ -75,21 +75,21 @@ uint64_t vxc_store_file_bytes(const struct vxc_store *store)
 /* Whether the state is nearly empty while the disk is nearly full. Compaction then starts sooner,
  * even if the store is busy: the Raft log cannot use free pages inside the file, and the few live
  * pages may fragment them too much for a large value. */
-static bool is_emptied_on_full_disk(const struct vxc_store *store)
+static bool is_nearly_empty_on_full_disk(const struct vxc_store *store)
 {
     const uint64_t live = store->writer.live_bytes;
     const uint64_t reserve = store->options.reserve_bytes;
 
     return reserve != 0 && live <= reserve / 2 && vxc_store_file_bytes(store) >= live + reserve &&
-           vxc_capacity_of(store->path).free < FREE_BYTES_MIN;
+           vxc_capacity_of_file_system(store->path).free < FREE_BYTES_MIN;
 }
 
 /* Whether the state could grow again into half of the space that a compaction frees. Writes can
  * reuse free pages, but not the free disk space that is kept for the Raft log. If another program
  * has filled the disk, a compaction could therefore leave the state with no space at all. */
-static bool keeps_half_of_freed_space(const struct vxc_store *store)
+static bool can_reuse_half_of_freed_space(const struct vxc_store *store)
 {
-    return 2 * vxc_store_unmet_claim(store) + store->writer.live_bytes <=
+    return 2 * vxc_store_free_space_shortfall(store) + store->writer.live_bytes <=
            vxc_store_file_bytes(store);
 }
 
@@ -100,8 +100,8 @@ static bool is_worth_compacting(const struct vxc_store *store)
     const uint64_t live = store->writer.live_bytes;
 
     return (vxc_store_file_bytes(store) >= live + vxc_max_u64(live + live / 8, FREE_BYTES_MIN) ||
-            is_emptied_on_full_disk(store)) &&
-           keeps_half_of_freed_space(store);
+            is_nearly_empty_on_full_disk(store)) &&
+           can_reuse_half_of_freed_space(store);
 }
 
 /* Whether a reader prevents compaction. Another process would keep the deleted old file on disk,
@@ -120,7 +120,7 @@ static bool has_blocking_reader(const struct vxc_store *store)
 /* The copy must leave space for the next log segment and for its own reserve. */
 static bool has_space_for_copy(const struct vxc_store *store)
 {
-    const struct vxc_capacity disk = vxc_capacity_of(store->path);
+    const struct vxc_capacity disk = vxc_capacity_of_file_system(store->path);
 
     return disk.free >= store->writer.live_bytes + vxc_capacity_segment_bytes(disk) +
                             store->options.reserve_bytes;
@@ -133,14 +133,14 @@ static bool copy_fits_in_reserve(const struct vxc_store *store)
     const uint64_t size = store->writer.live_bytes + STEP_SIZE;
 
     return is_worth_compacting(store) && size <= store->options.reserve_bytes &&
-           size <= vxc_store_reserve_on_disk(store) + vxc_capacity_of(store->path).free;
+           size <= vxc_store_reserve_on_disk(store) + vxc_capacity_of_file_system(store->path).free;
 }
 
 /* May release the reserve, so vxc_store_restore_released_reserve() must follow. */
-static bool secure_space_for_copy(struct vxc_store *store)
+static bool ensure_space_for_copy(struct vxc_store *store)
 {
     return has_space_for_copy(store) ||
-           (copy_fits_in_reserve(store) && vxc_store_lend_reserve(store));
+           (copy_fits_in_reserve(store) && vxc_store_release_reserve_for_copy(store));
 }
 
 /* ---- the copy ---- */
@@ -161,10 +161,11 @@ void vxc_store_remove_partial_copy(const struct vxc_store *store)
 /* Called with the bytes written so far. Returning false cancels the copy. */
 typedef bool (*should_continue_cb)(struct vxc_store *store, uint64_t done);
 
-static int write_steps(struct vxc_store *store, struct vxc_compact_copy *copy, int fd, void *buffer,
-                       should_continue_cb should_continue, struct vxc_error *err)
+static int write_copy_in_steps(struct vxc_store *store, struct vxc_compact_copy *copy, int fd,
+                               void *buffer, should_continue_cb should_continue,
+                               struct vxc_error *err)
 {
-    struct vxc_disk_trickle trickle = {0};
+    struct vxc_disk_writeback_progress trickle = {0};
     uint64_t done = 0;
     size_t got = 0;
     int rv;
@@ -176,7 +177,7 @@ static int write_steps(struct vxc_store *store, struct vxc_compact_copy *copy, i
         }
         rv = vxc_disk_write(fd, done, buffer, got);
         done += got;
-        rv = rv != 0 ? rv : vxc_disk_trickle(&trickle, fd, done);
+        rv = rv != 0 ? rv : vxc_disk_trickle_writeback(&trickle, fd, done);
         if (rv != 0) {
             return vxc_store_set_error(store, err, errno, "write the compacted copy");
         }
@@ -197,7 +198,7 @@ static int write_copy(struct vxc_store *store, int fd, should_continue_cb should
                             : vxc_compact_copy_begin(&copy, store, err);
 
     if (rv == 0) {
-        rv = write_steps(store, &copy, fd, memory, should_continue, err);
+        rv = write_copy_in_steps(store, &copy, fd, memory, should_continue, err);
         vxc_compact_copy_end(&copy);
     }
     vxc_free(memory);
@@ -295,7 +296,7 @@ int vxc_store_compact_at_open(struct vxc_store *store, struct vxc_error *err)
     int rv;
 
     if (!is_worth_compacting(store) || has_blocking_reader(store) ||
-        !secure_space_for_copy(store) || make_copy(store, report_progress, &ignored) != 0) {
+        !ensure_space_for_copy(store) || make_copy(store, report_progress, &ignored) != 0) {
         return 0; /* compaction is optional */
     }
     progress.before_bytes = vxc_store_file_bytes(store);
@@ -332,7 +333,7 @@ bool vxc_store_wants_compaction(struct vxc_store *store, bool idle)
     }
     return !store->stats.no_space && now_ms >= writer->compact_not_before_ms &&
            (idle || now_ms - writer->free_since_ms >= BUSY_DELAY_MS ||
-            is_emptied_on_full_disk(store)) &&
+            is_nearly_empty_on_full_disk(store)) &&
            (has_space_for_copy(store) || copy_fits_in_reserve(store));
 }
 
@@ -346,7 +347,7 @@ static bool can_continue_copy(struct vxc_store *store, uint64_t done)
 
     (void)done;
     (void)pthread_mutex_lock(&store->mutex);
-    if (writer->is_compacting_for_commit ? !store->hurried
+    if (writer->is_compacting_for_commit ? !store->has_waiting_clients
                                          : !store->commit_pending && !store->sync_pending) {
         writer->waiting_since_ms = now_ms;
     }
@@ -398,7 +399,7 @@ void vxc_store_compact(struct vxc_store *store)
     (void)pthread_mutex_unlock(&store->mutex);
     writer->waiting_since_ms = vxc_clock_now_ms();
     has_reader = has_blocking_reader(store);
-    done = !has_reader && secure_space_for_copy(store) &&
+    done = !has_reader && ensure_space_for_copy(store) &&
            make_copy(store, can_continue_copy, &err) == 0;
     old_fd = done ? hold_old_file(store) : -1;
     (void)pthread_mutex_lock(&store->mutex);
@@ -419,7 +420,7 @@ void vxc_store_compact(struct vxc_store *store)
     if (old_fd >= 0) {
         (void)close(old_fd); /* nothing was written through it */
     }
-    vxc_store_regain_reserve(store);
+    vxc_store_restore_released_reserve(store);
     writer->compact_not_before_ms = vxc_clock_now_ms() + writer->compact_pause_ms;
     (void)pthread_mutex_lock(&store->mutex);
     store->env_in_use = false;

@@ -53,7 +53,7 @@ int vxc_store_copy_begin(struct vxc_store_copy *copy, struct vxc_store *store,
     return rv;
 }
 
-static int verify(struct vxc_store_copy *copy, struct vxc_error *err)
+static int verify_before_copy(struct vxc_store_copy *copy, struct vxc_error *err)
 {
     struct vxc_error cause = {0};
     const int rv = vxc_verify_for_copy(copy->file, &copy->pages, &cause);
@@ -70,40 +70,42 @@ static int verify(struct vxc_store_copy *copy, struct vxc_error *err)
 /* ---- reading the file ---- */
 
 /* The run of copied pages from `first` on that one request should read; empty after the last. */
-static struct vxc_lmdb_run request_from(const struct vxc_store_copy *copy, uint64_t first)
+static struct vxc_lmdb_page_run next_run_to_read(const struct vxc_store_copy *copy, uint64_t first)
 {
     const uint64_t page_size = copy->store->page_size;
-    const uint64_t start = vxc_pages_copy_next(&copy->pages, first, copy->pages.end_page);
+    const uint64_t start = vxc_pages_copy_next_live_page(&copy->pages, first, copy->pages.end_page);
     const uint64_t limit = start + VXC_CACHE_ADVICE_BYTES_MAX / page_size;
     uint64_t end = start;
 
     for (;;) {
-        const uint64_t reach = vxc_min_u64(end + VXC_SWEEP_GAP_BYTES_MAX / page_size + 1, limit);
-        const uint64_t next = vxc_pages_copy_next(&copy->pages, end, reach);
+        const uint64_t reach =
+            vxc_min_u64(end + VXC_PAGE_QUEUE_GAP_BYTES_MAX / page_size + 1, limit);
+        const uint64_t next = vxc_pages_copy_next_live_page(&copy->pages, end, reach);
 
         if (next == reach) {
-            return (struct vxc_lmdb_run){start, end - start};
+            return (struct vxc_lmdb_page_run){start, end - start};
         }
         end = next + 1;
     }
 }
 
-static bool has_copied_page(void *data, uint64_t from, uint64_t to)
+static bool range_has_live_page(void *data, uint64_t from, uint64_t to)
 {
     const struct vxc_store_copy *copy = data;
     const uint64_t page_size = copy->store->page_size;
     const uint64_t end = (to + page_size - 1) / page_size;
 
-    return vxc_pages_copy_next(&copy->pages, from / page_size, end) < end;
+    return vxc_pages_copy_next_live_page(&copy->pages, from / page_size, end) < end;
 }
 
-static void prefetch_next(struct vxc_store_copy *copy)
+static void prefetch_next_run(struct vxc_store_copy *copy)
 {
     const uint64_t page_size = copy->store->page_size;
-    const struct vxc_lmdb_run run = request_from(copy, copy->requested_end);
+    const struct vxc_lmdb_page_run run = next_run_to_read(copy, copy->requested_end);
 
-    (void)vxc_cache_window_prefetch_needed(&copy->window, copy->file.map + run.first * page_size,
-                                           (size_t)(run.count * page_size), has_copied_page, copy);
+    (void)vxc_cache_window_prefetch_sparse(&copy->window, copy->file.map + run.first * page_size,
+                                           (size_t)(run.count * page_size), range_has_live_page,
+                                           copy);
     copy->requested_end = run.first + run.count;
 }
 
@@ -111,13 +113,13 @@ static void prefetch_next(struct vxc_store_copy *copy)
 static void advance_window(struct vxc_store_copy *copy)
 {
     const uint64_t page_size = copy->store->page_size;
-    const struct vxc_lmdb_run run = request_from(copy, copy->used_end);
+    const struct vxc_lmdb_page_run run = next_run_to_read(copy, copy->used_end);
 
-    for (int i = copy->used_end == 0 ? VXC_SWEEP_REQUESTS_MAX : 1; i > 0; i--) {
-        prefetch_next(copy);
+    for (int i = copy->used_end == 0 ? VXC_PAGE_QUEUE_REQUESTS_MAX : 1; i > 0; i--) {
+        prefetch_next_run(copy);
     }
-    vxc_cache_window_use(&copy->window, copy->file.map + run.first * page_size,
-                         (size_t)(run.count * page_size));
+    vxc_cache_window_record_use(&copy->window, copy->file.map + run.first * page_size,
+                                (size_t)(run.count * page_size));
     copy->used_end = run.first + run.count;
 }
 
@@ -125,7 +127,7 @@ static int copy_next_page(struct vxc_store_copy *copy, uint8_t *to, struct vxc_e
 {
     const size_t page_size = (size_t)copy->store->page_size;
     const uint64_t number =
-        vxc_pages_copy_next(&copy->pages, copy->next_page, copy->pages.end_page);
+        vxc_pages_copy_next_live_page(&copy->pages, copy->next_page, copy->pages.end_page);
     const uint64_t offset = number * page_size;
     const uint8_t *from = copy->buffer + page_size;
 
@@ -147,7 +149,7 @@ int vxc_store_copy_read(struct vxc_store_copy *copy, void *data, size_t size, si
     const size_t page_size = (size_t)copy->store->page_size;
     uint8_t *to = data;
     size_t done = 0;
-    int rv = copy->is_verified ? 0 : verify(copy, err);
+    int rv = copy->is_verified ? 0 : verify_before_copy(copy, err);
 
     while (rv == 0 && done < size) {
         if (copy->pending_bytes > 0) {

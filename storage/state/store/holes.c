@@ -34,10 +34,10 @@ static int read_free_pages(const struct vxc_store *store, struct vxc_lmdb_free_s
 }
 
 /* Counts the free pages that LMDB skips to place `values` values of `need` pages each. */
-static uint64_t count_search_steps(const struct vxc_lmdb_free_set *set, uint64_t values,
-                                   uint64_t need)
+static uint64_t count_free_list_search_steps(const struct vxc_lmdb_free_set *set, uint64_t values,
+                                             uint64_t need)
 {
-    struct vxc_lmdb_run run = {0};
+    struct vxc_lmdb_page_run run = {0};
     uint64_t steps = 0;
     uint64_t holes = 0; /* pages below this run that stay free */
 
@@ -52,9 +52,10 @@ static uint64_t count_search_steps(const struct vxc_lmdb_free_set *set, uint64_t
 }
 
 /* True once the searches, those of this commit included, have reached the cost of a compaction. */
-static bool searches_outweigh_compaction(struct vxc_store *store, const struct vxc_store_job *job)
+static bool is_compaction_cheaper_than_search(struct vxc_store *store,
+                                              const struct vxc_store_job *job)
 {
-    struct vxc_store_holes *holes = &store->writer.holes;
+    struct vxc_store_fragmentation_cost *holes = &store->writer.fragmentation;
     const uint64_t live = store->writer.live_bytes;
     const uint64_t file = vxc_store_file_bytes(store);
     const uint64_t limit = live / COPY_BYTES_PER_STEP;
@@ -63,14 +64,14 @@ static bool searches_outweigh_compaction(struct vxc_store *store, const struct v
     struct vxc_lmdb_free_set set;
 
     if (free_pages <= HOLES_IGNORED) {
-        *holes = (struct vxc_store_holes){0};
+        *holes = (struct vxc_store_fragmentation_cost){0};
         return false;
     }
     for (size_t i = 0; i < job->changes.count; i++) {
         VXC_UNINITIALIZED struct vxc_row_key buffer;
         const struct vxc_store_change change = job->changes.get(job->changes.data, i, &buffer);
         const uint64_t pages =
-            vxc_pages_for_value(store->page_size, VXC_ROW_CHECKSUM_SIZE + change.value.size);
+            vxc_pages_overflow_count(store->page_size, VXC_ROW_CHECKSUM_SIZE + change.value.size);
 
         if (!change.deleted && pages > 1) {
             holes->values++;
@@ -83,7 +84,7 @@ static bool searches_outweigh_compaction(struct vxc_store *store, const struct v
     }
     if (read_free_pages(store, &set) == 0) {
         holes->search_steps +=
-            count_search_steps(&set, holes->values, holes->pages / holes->values);
+            count_free_list_search_steps(&set, holes->values, holes->pages / holes->values);
         vxc_lmdb_free_set_deinit(&set);
     }
     holes->values = holes->pages = 0;
@@ -94,7 +95,7 @@ void vxc_store_compact_if_fragmented(struct vxc_store *store)
 {
     static const struct vxc_duty_cycle cycle = {.pause_ratio = VXC_HOLES_PAUSE_FACTOR,
                                                 .pause_min = VXC_HOLES_PAUSE_MS_MIN};
-    struct vxc_store_holes *holes = &store->writer.holes;
+    struct vxc_store_fragmentation_cost *holes = &store->writer.fragmentation;
     const uint64_t start_ms = vxc_clock_now_ms();
     uint64_t pause_ms;
     bool due;
@@ -103,13 +104,13 @@ void vxc_store_compact_if_fragmented(struct vxc_store *store)
         return;
     }
     (void)pthread_mutex_unlock(&store->mutex);
-    vxc_store_prepare_job(&store->job);
-    due = searches_outweigh_compaction(store, &store->job);
+    vxc_store_sort_job_changes(&store->job);
+    due = is_compaction_cheaper_than_search(store, &store->job);
     (void)pthread_mutex_lock(&store->mutex);
     if (!due) {
         return;
     }
     vxc_store_compact_before_commit(store);
     pause_ms = vxc_duty_cycle_pause(&cycle, vxc_clock_now_ms() - start_ms);
-    *holes = (struct vxc_store_holes){.resume_at_ms = vxc_clock_now_ms() + pause_ms};
+    *holes = (struct vxc_store_fragmentation_cost){.resume_at_ms = vxc_clock_now_ms() + pause_ms};
 }

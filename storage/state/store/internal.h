@@ -25,14 +25,14 @@
 
 enum {
     VXC_STORE_FORMAT_SIZE = 8 + 4,             /* magic, version */
-    VXC_STORE_COMMIT_SIZE = 8 + 8 + 4 + 8 * 4, /* see vxc_store_commit_encode() */
+    VXC_STORE_COMMIT_SIZE = 8 + 8 + 4 + 8 * 4, /* see vxc_store_encode_commit_row() */
     VXC_STORE_GARBAGE_KEY_SIZE = 1 + 8 + 8,    /* database, object id, generation */
 };
 
 /* The checksum sums that a commit updates. `total` is the state digest, which is compared between
  * nodes. `local` covers node-specific rows: meta and garbage, except the row that holds the
  * sums. */
-struct vxc_store_sums {
+struct vxc_store_checksum_sums {
     uint64_t total;
     uint64_t local;
 };
@@ -45,7 +45,7 @@ struct vxc_store_job {
 };
 
 /* The cost of finding free pages for large values since the last compaction (holes.c). */
-struct vxc_store_holes {
+struct vxc_store_fragmentation_cost {
     uint64_t search_steps;  /* free pages that LMDB has skipped */
     uint64_t values, pages; /* large values not yet counted in `search_steps` */
     uint64_t resume_at_ms;  /* counting is suspended until this time */
@@ -53,14 +53,14 @@ struct vxc_store_holes {
 
 /* State private to the storage thread while that thread runs. */
 struct vxc_store_writer {
-    struct vxc_store_sums sums;  /* as of the last LMDB commit */
-    uint64_t applied_index;      /* as of the last LMDB commit */
-    uint64_t readers_checked_us; /* time of the last check for dead readers */
-    uint64_t advised_ms;         /* time of the last madvise() of the map */
-    uint64_t undropped_txnid;    /* first transaction whose freed pages may still be cached */
-    uint64_t kept_bytes;         /* upper bound on the memory of LMDB's page buffers */
-    uint64_t large_txn_at_ms;    /* when a transaction last needed VXC_STORE_RETAINED_BYTES */
-    uint64_t paused_us;          /* total pauses of the running commit */
+    struct vxc_store_checksum_sums sums; /* as of the last LMDB commit */
+    uint64_t applied_index;              /* as of the last LMDB commit */
+    uint64_t readers_checked_us;         /* time of the last check for dead readers */
+    uint64_t advised_ms;                 /* time of the last madvise() of the map */
+    uint64_t undropped_txnid; /* first transaction whose freed pages may still be cached */
+    uint64_t kept_bytes;      /* upper bound on the memory of LMDB's page buffers */
+    uint64_t large_txn_at_ms; /* when a transaction last needed VXC_STORE_RETAINED_BYTES */
+    uint64_t paused_us;       /* total pauses of the running commit */
     bool garbage_left;
     uint64_t file_bytes; /* file size before the last commit attempt */
     bool pages_released; /* the failing commit has already made all possible pages reusable */
@@ -74,15 +74,15 @@ struct vxc_store_writer {
     uint64_t compact_not_before_ms; /* earliest time for the next compaction */
     uint64_t compact_pause_ms;
     bool is_compacting_for_commit; /* the pending commit requested the running compaction */
-    struct vxc_store_holes holes;
+    struct vxc_store_fragmentation_cost fragmentation;
     struct vxc_read_ahead read_ahead; /* for deleting the rows of cleared objects */
 };
 
 /* The state of a request to the loop thread to replace data.mdb with the compacted copy. */
-enum vxc_store_swap { VXC_SWAP_NONE, VXC_SWAP_DUE, VXC_SWAP_DONE, VXC_SWAP_FAILED };
+enum vxc_store_file_swap_state { VXC_SWAP_NONE, VXC_SWAP_DUE, VXC_SWAP_DONE, VXC_SWAP_FAILED };
 
 /* The thread that observes a long commit (watch.c). */
-struct vxc_store_watch {
+struct vxc_store_progress_monitor {
     pthread_t thread;
     bool joinable; /* loop thread only */
     atomic_bool running, stopping;
@@ -112,7 +112,7 @@ struct vxc_store {
     bool reading;
     struct vxc_store_cursor *idle_cursors;
     struct vxc_read_ahead read_ahead; /* shared by all cursors: a long scan opens one per turn */
-    uint64_t marked_page;       /* the page that vxc_store_touch_cached_pages() touched last */
+    uint64_t last_touched_page; /* the page that vxc_store_touch_cached_pages() touched last */
     struct vxc_store_meta meta; /* of the last collected commit; configuration in the buffer */
     struct vxc_buffer configuration;
     uint64_t digest;
@@ -126,11 +126,12 @@ struct vxc_store {
 
     atomic_bool writing; /* this store holds LMDB's writer mutex */
     atomic_bool expects_large_commit;
-    atomic_bool marks_reads;        /* the map has MADV_RANDOM (cache.c) */
-    atomic_bool reserve_lent;       /* a compaction is using the reserve's space */
-    _Atomic uint64_t claimed_bytes; /* see vxc_store_set_keep_free_bytes(); UINT64_MAX = not set */
+    atomic_bool has_random_advice; /* the map has MADV_RANDOM (cache.c) */
+    atomic_bool reserve_released;  /* a compaction is using the reserve's space */
+    _Atomic uint64_t
+        keep_free_bytes; /* see vxc_store_set_keep_free_bytes(); UINT64_MAX = not set */
     struct vxc_store_writer writer;
-    struct vxc_store_watch watch;
+    struct vxc_store_progress_monitor watch;
     atomic_uint_least64_t paced_until_us; /* monotonic; 0 = the commit is not paced */
 
     pthread_mutex_t
@@ -141,16 +142,16 @@ struct vxc_store {
     pthread_cond_t work; /* wakes the storage thread for a job or for closing */
     pthread_cond_t done; /* wakes waiters when a job has finished */
     bool closing;
-    bool abandoned;      /* do not retry a commit that runs out of space */
-    bool commit_pending; /* submitted, not yet in LMDB */
-    bool commit_done;    /* in LMDB, not yet collected */
-    bool hurried;        /* clients wait for the pending commit */
-    bool awaits_retry;   /* the pending commit has failed, and no attempt is running */
+    bool abandoned;           /* do not retry a commit that runs out of space */
+    bool commit_pending;      /* submitted, not yet in LMDB */
+    bool commit_done;         /* in LMDB, not yet collected */
+    bool has_waiting_clients; /* clients wait for the pending commit */
+    bool awaits_retry;        /* the pending commit has failed, and no attempt is running */
     bool sync_pending;
     bool compacting;
     bool env_in_use;  /* the storage thread is using the environment outside a commit */
     unsigned waiters; /* threads that wait for a commit or a sync */
-    enum vxc_store_swap swap;
+    enum vxc_store_file_swap_state swap;
     bool reopen_due;           /* the loop thread should reopen the environment */
     bool trim_due;             /* after reopening, free memory should be returned to the system */
     uint64_t committed_digest; /* the state digest after the finished commit */
@@ -193,19 +194,19 @@ struct vxc_store_reader vxc_store_oldest_reader(const struct vxc_store *store);
 /* ---- disk space (space.c) ---- */
 
 /* Detects whether an earlier run has already preallocated the whole reserve. */
-void vxc_store_detect_reserve(struct vxc_store *store);
+void vxc_store_detect_full_reserve(struct vxc_store *store);
 /* Preallocates as much of the reserve as the disk has space for. Takes and returns the value of
  * allocated_bytes. Storage thread, or before it starts. */
 uint64_t vxc_store_top_up_reserve(const struct vxc_store *store, uint64_t allocated);
 /* Bytes that must become free on the file system before the state file may grow. */
-uint64_t vxc_store_unmet_claim(const struct vxc_store *store);
+uint64_t vxc_store_free_space_shortfall(const struct vxc_store *store);
 /* Bytes that are allocated past the last page. */
 uint64_t vxc_store_reserve_on_disk(const struct vxc_store *store);
 /* The first function releases the reserve's disk space for a compaction. The second preallocates a
  * released reserve again, for the file then in use. Call both on the same thread, without the
  * mutex. */
-bool vxc_store_lend_reserve(struct vxc_store *store);
-void vxc_store_regain_reserve(struct vxc_store *store);
+bool vxc_store_release_reserve_for_copy(struct vxc_store *store);
+void vxc_store_restore_released_reserve(struct vxc_store *store);
 /* Whether commits must wait for a long-running reader, to preserve half of the reserve. Storage
  * thread, without the mutex. */
 bool vxc_store_must_wait_for_reader(struct vxc_store *store);
@@ -243,11 +244,12 @@ extern void (*vxc_store_compact_test_hook)(const char *step);
  * key. */
 int vxc_store_row_decode(enum vxc_database db, struct vxc_slice key, MDB_val value,
                          struct vxc_slice *body, struct vxc_error *err);
-void vxc_store_commit_encode(const struct vxc_store_meta *meta, const struct vxc_store_sums *sums,
-                             uint8_t out[VXC_STORE_COMMIT_SIZE]);
+void vxc_store_encode_commit_row(const struct vxc_store_meta *meta,
+                                 const struct vxc_store_checksum_sums *sums,
+                                 uint8_t out[VXC_STORE_COMMIT_SIZE]);
 /* VXC_ECORRUPT if the body is too short. Does not set the configuration. */
-int vxc_store_commit_decode(struct vxc_slice body, struct vxc_store_meta *meta,
-                            struct vxc_store_sums *sums, struct vxc_error *err);
+int vxc_store_decode_commit_row(struct vxc_slice body, struct vxc_store_meta *meta,
+                                struct vxc_store_checksum_sums *sums, struct vxc_error *err);
 int vxc_store_format_check(struct vxc_slice body, struct vxc_error *err);
 
 /* ---- verifying an open state (verify.c) ---- */
@@ -263,7 +265,7 @@ int vxc_verify_for_copy(struct vxc_mapped_file file, struct vxc_pages_copy *copy
 struct vxc_verify_walk *vxc_verify_walk_begin(const struct vxc_store *store, MDB_txn *txn);
 /* Checks the rows in about the first `bytes` of LMDB's compact copy, and the digests after the last
  * row. VXC_ECORRUPT. */
-int vxc_verify_walk_to(struct vxc_verify_walk *walk, uint64_t bytes, struct vxc_error *err);
+int vxc_verify_walk_advance_to(struct vxc_verify_walk *walk, uint64_t bytes, struct vxc_error *err);
 /* Accepts NULL. */
 void vxc_verify_walk_end(struct vxc_verify_walk *walk);
 
@@ -271,31 +273,31 @@ void vxc_verify_walk_end(struct vxc_verify_walk *walk);
 
 int vxc_store_begin_read(struct vxc_store *store, struct vxc_error *err);
 /* Reads format, commit and configuration through the reader into store->meta and *sums. */
-int vxc_store_load_meta(struct vxc_store *store, struct vxc_store_sums *sums,
+int vxc_store_load_meta(struct vxc_store *store, struct vxc_store_checksum_sums *sums,
                         struct vxc_error *err);
 void vxc_store_free_cursors(struct vxc_store *store);
 
 /* ---- the page cache (cache.c) ---- */
 
 /* Sets `file` and the read-ahead for a new environment. The reader must be active. */
-void vxc_store_open_cache(struct vxc_store *store);
+void vxc_store_init_page_caching(struct vxc_store *store);
 /* Storage thread: adapts the madvise() mode of the map to the file size and the available
  * memory. */
-void vxc_store_update_advice(struct vxc_store *store);
+void vxc_store_update_madvise(struct vxc_store *store);
 /* Storage thread: drops the pages that earlier commits have freed. Call it before a commit, when
  * the loop thread no longer reads them. */
 void vxc_store_drop_freed_pages(struct vxc_store *store);
 /* Loop thread: rereads a value through the file descriptor, so that the kernel counts its pages as
  * recently used (see cache.c). */
-void vxc_store_mark_used(struct vxc_store *store, MDB_val value);
+void vxc_store_touch_cached_pages(struct vxc_store *store, MDB_val value);
 
 /* ---- one commit (commit.c); these return LMDB codes ---- */
 
 /* Sorts the job's changes, unless they are already sorted. */
-void vxc_store_prepare_job(struct vxc_store_job *job);
+void vxc_store_sort_job_changes(struct vxc_store_job *job);
 /* Writes the job's rows and meta, and reclaims some garbage, in one LMDB transaction. */
 int vxc_store_commit_job(struct vxc_store *store, struct vxc_store_job *job);
-int vxc_store_commit_reclaim(struct vxc_store *store);
+int vxc_store_commit_garbage_deletion(struct vxc_store *store);
 int vxc_store_commit_initial_rows(struct vxc_store *store);
 
 /* ---- early writes of a large transaction (spill.c) ---- */
@@ -311,11 +313,11 @@ int vxc_store_spill(struct vxc_store *store, MDB_txn *txn, uint64_t pages);
 /* Whether the running commit should pause while it writes `pages` pages. */
 bool vxc_store_is_paced(const struct vxc_store *store, uint64_t pages);
 /* Writes the file's modified pages, about `pages`, to the disk. Returns 0 or an errno value. */
-int vxc_store_write_out(struct vxc_store *store, int fd, uint64_t pages);
+int vxc_store_write_back_paced(struct vxc_store *store, int fd, uint64_t pages);
 
 /* ---- observing a long commit (watch.c) ---- */
 
-void vxc_store_watch_stop(struct vxc_store *store);
+void vxc_store_stop_progress_monitor(struct vxc_store *store);
 
 /* ---- the storage thread (writer.c) ---- */
 

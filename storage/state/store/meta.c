@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 /* Formats a key for messages, escaping unprintable bytes as \xx. */
-static const char *printable(struct vxc_slice key, char *out, size_t capacity)
+static const char *format_printable_key(struct vxc_slice key, char *out, size_t capacity)
 {
     size_t used = 0;
 
@@ -32,30 +32,32 @@ int vxc_store_row_decode(enum vxc_database db, struct vxc_slice key, MDB_val val
     struct vxc_slice rest;
 
     if (value.mv_size < VXC_ROW_CHECKSUM_SIZE) {
-        return vxc_error_set(
-            err, VXC_ECORRUPT, "truncated row (%zu bytes) in %s, key " VXC_ERROR_KEY_FIELD "%s",
-            (size_t)value.mv_size, vxc_database_name(db), printable(key, text, sizeof text));
+        return vxc_error_set(err, VXC_ECORRUPT,
+                             "truncated row (%zu bytes) in %s, key " VXC_ERROR_KEY_FIELD "%s",
+                             (size_t)value.mv_size, vxc_database_name(db),
+                             format_printable_key(key, text, sizeof text));
     }
     rest = vxc_slice((const uint8_t *)value.mv_data + VXC_ROW_CHECKSUM_SIZE,
                      (size_t)value.mv_size - VXC_ROW_CHECKSUM_SIZE);
     if (vxc_row_is_header(db, key) && rest.size < VXC_ROW_HEADER_SIZE_MIN) {
-        return vxc_error_set(err, VXC_ECORRUPT,
-                             "truncated object header (%zu bytes) in %s, key " VXC_ERROR_KEY_FIELD
-                             "%s",
-                             rest.size, vxc_database_name(db), printable(key, text, sizeof text));
+        return vxc_error_set(
+            err, VXC_ECORRUPT,
+            "truncated object header (%zu bytes) in %s, key " VXC_ERROR_KEY_FIELD "%s", rest.size,
+            vxc_database_name(db), format_printable_key(key, text, sizeof text));
     }
     if (vxc_load_u64(value.mv_data) != vxc_row_checksum(db, key, rest)) {
         return vxc_error_set(err, VXC_ECORRUPT,
                              "row checksum mismatch in %s, key " VXC_ERROR_KEY_FIELD "%s",
-                             vxc_database_name(db), printable(key, text, sizeof text));
+                             vxc_database_name(db), format_printable_key(key, text, sizeof text));
     }
     *body = rest;
     return 0;
 }
 
 /* Layout of the commit row: docs/reference/format.md, "Meta rows". */
-void vxc_store_commit_encode(const struct vxc_store_meta *meta, const struct vxc_store_sums *sums,
-                             uint8_t out[VXC_STORE_COMMIT_SIZE])
+void vxc_store_encode_commit_row(const struct vxc_store_meta *meta,
+                                 const struct vxc_store_checksum_sums *sums,
+                                 uint8_t out[VXC_STORE_COMMIT_SIZE])
 {
     vxc_store_u64(out, meta->applied_index);
     vxc_store_u64(out + 8, meta->applied_term);
@@ -66,8 +68,8 @@ void vxc_store_commit_encode(const struct vxc_store_meta *meta, const struct vxc
     vxc_store_u64(out + 44, sums->local);
 }
 
-int vxc_store_commit_decode(struct vxc_slice body, struct vxc_store_meta *meta,
-                            struct vxc_store_sums *sums, struct vxc_error *err)
+int vxc_store_decode_commit_row(struct vxc_slice body, struct vxc_store_meta *meta,
+                                struct vxc_store_checksum_sums *sums, struct vxc_error *err)
 {
     if (body.size < VXC_STORE_COMMIT_SIZE) {
         return vxc_error_set(err, VXC_ECORRUPT, "truncated row %s (%zu bytes) in database meta",

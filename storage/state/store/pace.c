@@ -22,7 +22,7 @@ enum {
     SLICES_MAX = VXC_COMMIT_PACE_MS_MAX * 1000 / SLICE_US * 3 / 4,
 };
 
-void vxc_store_pace(struct vxc_store *store, bool paced)
+void vxc_store_set_commit_pacing(struct vxc_store *store, bool paced)
 {
     atomic_store(&store->paced_until_us, paced && !store->options.synchronous
                                              ? vxc_clock_now_us() + VXC_COMMIT_PACE_MS_MAX * 1000ull
@@ -44,7 +44,7 @@ static void pause_until(struct vxc_store *store, uint64_t until_us)
     }
 }
 
-int vxc_store_write_out(struct vxc_store *store, int fd, uint64_t pages)
+int vxc_store_write_back_paced(struct vxc_store *store, int fd, uint64_t pages)
 {
     const uint64_t slices = vxc_min_u64(pages / SLICE_PAGES + 1, SLICES_MAX);
     struct stat file;
@@ -54,14 +54,14 @@ int vxc_store_write_out(struct vxc_store *store, int fd, uint64_t pages)
         return errno;
     }
     size = (uint64_t)file.st_size;
-    slice = vxc_max_u64(vxc_disk_round_up(size / slices), SLICE_PAGES * store->page_size);
+    slice = vxc_max_u64(vxc_disk_round_up_to_block(size / slices), SLICE_PAGES * store->page_size);
     for (uint64_t at = 0; at < size; at += slice) {
         const uint64_t next_us = vxc_clock_now_us() + SLICE_US;
 
         if (!vxc_store_is_paced(store, pages)) {
-            return vxc_disk_write_out(fd) == 0 ? 0 : errno;
+            return vxc_disk_write_back_file(fd) == 0 ? 0 : errno;
         }
-        if (vxc_disk_write_out_range(fd, at, slice) != 0) {
+        if (vxc_disk_write_back_range(fd, at, slice) != 0) {
             return errno;
         }
         pause_until(store, next_us);

@@ -14,7 +14,7 @@ struct vxc_store_cursor {
     struct vxc_row_key prefix;
     struct vxc_row_key from;
     uint64_t reopen_count; /* reopen count at creation; the cursor is stale if that changes */
-    const void *leaf;      /* see vxc_read_ahead_step() */
+    const void *leaf;      /* see vxc_read_ahead_on_row() */
     bool is_positioned;
 };
 
@@ -61,7 +61,7 @@ static int read_value(struct vxc_store *store, enum vxc_database db, struct vxc_
     if (rv != 0) {
         (void)vxc_error_prefix(err, "%s/data.mdb", store->path);
     }
-    vxc_store_mark_used(store, value);
+    vxc_store_touch_cached_pages(store, value);
     return rv;
 }
 
@@ -100,7 +100,8 @@ static void copy_key(struct vxc_row_key *key, struct vxc_slice from)
 }
 
 /* Reuses an idle cursor if possible, because every message may need a short scan. */
-static struct vxc_store_cursor *take_cursor(struct vxc_store *store, enum vxc_database db)
+static struct vxc_store_cursor *reuse_or_allocate_cursor(struct vxc_store *store,
+                                                         enum vxc_database db)
 {
     struct vxc_store_cursor **link = &store->idle_cursors;
     struct vxc_store_cursor *cursor;
@@ -132,7 +133,7 @@ int vxc_store_cursor_open(struct vxc_store *store, enum vxc_database db, struct 
     if (rc != 0) {
         return rc;
     }
-    c = take_cursor(store, db);
+    c = reuse_or_allocate_cursor(store, db);
     if (c == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory for a cursor");
     }
@@ -183,7 +184,7 @@ int vxc_store_cursor_next(struct vxc_store_cursor *cursor, struct vxc_slice *key
         return VXC_ENOTFOUND;
     }
     if (is_step) {
-        vxc_read_ahead_step(&cursor->store->read_ahead, &cursor->leaf, k, v);
+        vxc_read_ahead_on_row(&cursor->store->read_ahead, &cursor->leaf, k, v);
     } else {
         cursor->leaf = k.mv_data;
     }
@@ -222,8 +223,8 @@ void vxc_store_free_cursors(struct vxc_store *store)
 
 /* ---- meta ---- */
 
-static int load_row(struct vxc_store *store, const char *name, struct vxc_slice *body,
-                    struct vxc_error *err)
+static int load_meta_row(struct vxc_store *store, const char *name, struct vxc_slice *body,
+                         struct vxc_error *err)
 {
     int rc = vxc_store_get(store, VXC_DB_META, vxc_slice_of_string(name), body, err);
 
@@ -234,7 +235,8 @@ static int load_row(struct vxc_store *store, const char *name, struct vxc_slice 
     return rc;
 }
 
-int vxc_store_load_meta(struct vxc_store *store, struct vxc_store_sums *sums, struct vxc_error *err)
+int vxc_store_load_meta(struct vxc_store *store, struct vxc_store_checksum_sums *sums,
+                        struct vxc_error *err)
 {
     struct vxc_slice body;
     int rc =
@@ -250,12 +252,12 @@ int vxc_store_load_meta(struct vxc_store *store, struct vxc_store_sums *sums, st
     if (rc != 0) {
         return rc;
     }
-    rc = load_row(store, VXC_STORE_KEY_COMMIT, &body, err);
+    rc = load_meta_row(store, VXC_STORE_KEY_COMMIT, &body, err);
     if (rc == 0) {
-        rc = vxc_store_commit_decode(body, &store->meta, sums, err);
+        rc = vxc_store_decode_commit_row(body, &store->meta, sums, err);
     }
     if (rc == 0) {
-        rc = load_row(store, VXC_STORE_KEY_CONFIGURATION, &body, err);
+        rc = load_meta_row(store, VXC_STORE_KEY_CONFIGURATION, &body, err);
     }
     if (rc != 0) {
         return rc;

@@ -41,7 +41,7 @@ static uint64_t preallocation_goal(const struct vxc_store *store)
                                                    : store->options.first_reserve_bytes;
 }
 
-void vxc_store_detect_reserve(struct vxc_store *store)
+void vxc_store_detect_full_reserve(struct vxc_store *store)
 {
     const uint64_t first = store->options.first_reserve_bytes;
     const uint64_t on_disk = vxc_store_file_bytes(store) + vxc_store_reserve_on_disk(store);
@@ -71,37 +71,38 @@ static bool allocate(int fd, uint64_t from, uint64_t to)
 
 /* Disk space that the state leaves free: for the Raft log's next segment, and the safety margins of
  * src/consensus/policy/space.c. */
-static uint64_t default_claim(struct vxc_capacity disk)
+static uint64_t default_keep_free_bytes(struct vxc_capacity disk)
 {
     return vxc_capacity_segment_bytes(disk) * 3 / 2 + VXC_DISK_FLOOR_BYTES;
 }
 
 /* The reserve must not take the space that is kept free for the Raft log, or the state would grow
  * into that space unnoticed. */
-static uint64_t unclaimed_bytes(const struct vxc_store *store)
+static uint64_t free_bytes_usable_for_reserve(const struct vxc_store *store)
 {
-    const struct vxc_capacity disk = vxc_capacity_of(store->path);
+    const struct vxc_capacity disk = vxc_capacity_of_file_system(store->path);
 
-    return disk.free - vxc_min_u64(disk.free, default_claim(disk));
+    return disk.free - vxc_min_u64(disk.free, default_keep_free_bytes(disk));
 }
 
-void vxc_store_set_claimed(struct vxc_store *store, uint64_t bytes)
+void vxc_store_set_keep_free_bytes(struct vxc_store *store, uint64_t bytes)
 {
-    atomic_store(&store->claimed_bytes, bytes);
+    atomic_store(&store->keep_free_bytes, bytes);
 }
 
-uint64_t vxc_store_unmet_claim(const struct vxc_store *store)
+uint64_t vxc_store_free_space_shortfall(const struct vxc_store *store)
 {
-    const struct vxc_capacity disk = vxc_capacity_of(store->path);
-    const uint64_t set = atomic_load(&store->claimed_bytes);
-    const uint64_t claimed = set != UINT64_MAX ? set : default_claim(disk);
+    const struct vxc_capacity disk = vxc_capacity_of_file_system(store->path);
+    const uint64_t set = atomic_load(&store->keep_free_bytes);
+    const uint64_t claimed = set != UINT64_MAX ? set : default_keep_free_bytes(disk);
 
     return disk.total == 0 ? 0 : claimed - vxc_min_u64(claimed, disk.free);
 }
 
 /* With `may_use_all_free_space`, it also takes the space that is normally kept free for the Raft
  * log. */
-static uint64_t top_up(const struct vxc_store *store, uint64_t allocated, bool ignores_claims)
+static uint64_t preallocate_reserve(const struct vxc_store *store, uint64_t allocated,
+                                    bool may_use_all_free_space)
 {
     const uint64_t used = vxc_store_file_bytes(store);
     const uint64_t goal = used + preallocation_goal(store);
@@ -118,7 +119,9 @@ static uint64_t top_up(const struct vxc_store *store, uint64_t allocated, bool i
      * reserve. */
     allocated = vxc_max_u64(vxc_max_u64(allocated, used), (uint64_t)st.st_size);
     on_disk = vxc_max_u64(allocated, (uint64_t)st.st_blocks * S_BLKSIZE);
-    limit = ignores_claims ? goal : vxc_min_u64(goal, on_disk + unclaimed_bytes(store));
+    limit = may_use_all_free_space
+                ? goal
+                : vxc_min_u64(goal, on_disk + free_bytes_usable_for_reserve(store));
     /* An existing reserve may have been sized for a larger state. */
     limit = vxc_max_u64(limit, vxc_min_u64(on_disk, used + reserve_bytes(store, UINT64_MAX)));
     if (allocated + ALLOCATE_STEP <= limit && allocate(fd, allocated, limit)) {
@@ -133,7 +136,7 @@ static uint64_t top_up(const struct vxc_store *store, uint64_t allocated, bool i
 
 uint64_t vxc_store_top_up_reserve(const struct vxc_store *store, uint64_t allocated)
 {
-    return top_up(store, allocated, false);
+    return preallocate_reserve(store, allocated, false);
 }
 
 uint64_t vxc_store_reserve_on_disk(const struct vxc_store *store)
@@ -148,24 +151,24 @@ uint64_t vxc_store_reserve_on_disk(const struct vxc_store *store)
     return vxc_max_u64((uint64_t)st.st_blocks * S_BLKSIZE, used) - used;
 }
 
-bool vxc_store_lend_reserve(struct vxc_store *store)
+bool vxc_store_release_reserve_for_copy(struct vxc_store *store)
 {
     int fd;
 
-    atomic_store(&store->reserve_lent, true);
+    atomic_store(&store->reserve_released, true);
     return mdb_env_get_fd(store->env, &fd) == 0 &&
            ftruncate(fd, (off_t)vxc_store_file_bytes(store)) == 0;
 }
 
-void vxc_store_regain_reserve(struct vxc_store *store)
+void vxc_store_restore_released_reserve(struct vxc_store *store)
 {
-    if (atomic_load(&store->reserve_lent)) {
-        const uint64_t allocated = top_up(store, 0, true);
+    if (atomic_load(&store->reserve_released)) {
+        const uint64_t allocated = preallocate_reserve(store, 0, true);
 
         (void)pthread_mutex_lock(&store->mutex);
         store->allocated_bytes = allocated;
         (void)pthread_mutex_unlock(&store->mutex);
-        atomic_store(&store->reserve_lent, false);
+        atomic_store(&store->reserve_released, false);
     }
 }
 
@@ -195,7 +198,7 @@ bool vxc_store_must_wait_for_reader(struct vxc_store *store)
     left = store->allocated_bytes - vxc_min_u64(store->allocated_bytes, used);
     (void)pthread_mutex_unlock(&store->mutex);
     if (left < half && used > store->writer.file_bytes) {
-        disk = vxc_capacity_of(store->path);
+        disk = vxc_capacity_of_file_system(store->path);
         (void)mdb_env_info(store->env, &info); /* cannot fail on an open environment */
         if (disk.total != 0 && left + disk.free < half &&
             oldest_reader_txnid(store) < info.me_last_txnid - 1) {
@@ -213,7 +216,7 @@ static bool measure_free_pages(struct vxc_store *store, uint64_t oldest)
     struct vxc_store_free_pages *pages = &store->free_pages;
     const bool was_reading = store->reading;
     struct vxc_lmdb_free_set set;
-    struct vxc_lmdb_run run = {0};
+    struct vxc_lmdb_page_run run = {0};
     const bool measured = vxc_store_begin_read(store, NULL) == 0 &&
                           vxc_lmdb_free_set_read(store->reader, oldest, &set) == 0;
 
@@ -235,8 +238,8 @@ static bool measure_free_pages(struct vxc_store *store, uint64_t oldest)
 
 /* Beginning a read writes to the lock file, which blocks on a full copy-on-write disk
  * (lmdb/lock_guard.c). A commit that has just succeeded shows that it will not block. */
-static bool can_read(const struct vxc_store *store, const struct vxc_store_space *space,
-                     bool committed)
+static bool can_begin_read_without_blocking(const struct vxc_store *store,
+                                            const struct vxc_store_space *space, bool committed)
 {
     return committed || space->disk_free >= VXC_DISK_FLOOR_BYTES ||
            !vxc_disk_may_copy_on_write(store->path);
@@ -265,7 +268,8 @@ static void count_free_pages(struct vxc_store *store, struct vxc_store_space *sp
     readers = vxc_lmdb_readers(store->env, store->env_pid);
     oldest = vxc_min_u64(oldest, vxc_min_u64(readers.own_txnid, readers.other_txnid));
     if ((pages->txnid == info.me_last_txnid && pages->oldest == oldest) ||
-        (can_read(store, space, committed) && measure_free_pages(store, oldest))) {
+        (can_begin_read_without_blocking(store, space, committed) &&
+         measure_free_pages(store, oldest))) {
         space->reusable = pages->reusable;
         space->contiguous = pages->contiguous;
     } else {
@@ -286,12 +290,12 @@ bool vxc_store_space(struct vxc_store *store, struct vxc_store_space *space)
         return false;
     }
     /* The compaction is brief and ends with more space, so no write should be rejected for it. */
-    if (atomic_load(&store->reserve_lent) && store->last_space.page_size != 0) {
+    if (atomic_load(&store->reserve_released) && store->last_space.page_size != 0) {
         *space = store->last_space;
         space->compacting = true;
         return true;
     }
-    disk = vxc_capacity_of(store->path);
+    disk = vxc_capacity_of_file_system(store->path);
     if (disk.total == 0) {
         return false;
     }

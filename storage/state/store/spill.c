@@ -24,5 +24,5 @@ int vxc_store_spill(struct vxc_store *store, MDB_txn *txn, uint64_t pages)
     int rc = vxc_lmdb_spill(txn, vxc_database_name(VXC_DB_META));
 
     rc = rc != 0 ? rc : mdb_env_get_fd(store->env, &fd);
-    return rc != 0 ? rc : vxc_store_write_out(store, fd, pages);
+    return rc != 0 ? rc : vxc_store_write_back_paced(store, fd, pages);
 }

@@ -5,7 +5,7 @@
 #include <inttypes.h>
 #include <stdint.h>
 
-static void write_database(MDB_txn *txn, MDB_dbi dbi, const char *name, FILE *out)
+static void print_database_statistics(MDB_txn *txn, MDB_dbi dbi, const char *name, FILE *out)
 {
     MDB_stat stat;
 
@@ -19,7 +19,7 @@ static void write_database(MDB_txn *txn, MDB_dbi dbi, const char *name, FILE *ou
     }
 }
 
-static void write_free_pages(MDB_txn *txn, FILE *out)
+static void print_free_page_count(MDB_txn *txn, FILE *out)
 {
     uint64_t pages;
 
@@ -52,13 +52,13 @@ void vxc_store_print_statistics(MDB_env *env, FILE *out)
         (void)fprintf(out, "cannot read the state file: %s\n", vxc_lmdb_strerror(rc));
         return;
     }
-    write_free_pages(txn, out);
+    print_free_page_count(txn, out);
     for (int db = 0; db < VXC_DB_COUNT; db++) {
         const char *name = vxc_database_name((enum vxc_database)db);
         MDB_dbi dbi;
 
         if (mdb_dbi_open(txn, name, 0, &dbi) == 0) { /* a new state lacks some */
-            write_database(txn, dbi, name, out);
+            print_database_statistics(txn, dbi, name, out);
         }
     }
     mdb_txn_abort(txn);

@@ -116,7 +116,7 @@ void vxc_store_close_env(struct vxc_store *store)
         if (store->options.env == NULL) {
             vxc_lmdb_close(store->env, store->env_pid);
         }
-        vxc_store_unguard_lock(store->path);
+        vxc_store_remove_sigbus_guard(store->path);
         store->env = NULL;
     }
 }
@@ -244,7 +244,7 @@ static int extend_file(const char *file, const struct vxc_pages_meta *meta, stru
 }
 
 /* Checks the file before LMDB maps it, because reading past its end would crash the process. */
-static int check_file(struct vxc_store *store, struct vxc_error *err)
+static int check_data_file(struct vxc_store *store, struct vxc_error *err)
 {
     struct vxc_verify_report report;
     struct vxc_pages_meta meta;
@@ -283,14 +283,14 @@ static bool is_readable_file(const struct vxc_store *store)
     return is_file;
 }
 
-static int find_or_create(struct vxc_store *store, struct vxc_error *err)
+static int check_or_create_state(struct vxc_store *store, struct vxc_error *err)
 {
-    int rv = is_readable_file(store) ? 0 : vxc_verify_presence(store->path, err);
+    int rv = is_readable_file(store) ? 0 : vxc_verify_state_exists(store->path, err);
 
     if (rv == VXC_ENOTFOUND && !store->options.read_only) {
         rv = create_state(store, err);
     }
-    return rv == 0 ? check_file(store, err) : rv;
+    return rv == 0 ? check_data_file(store, err) : rv;
 }
 
 /* ---- open and close ---- */
@@ -342,24 +342,24 @@ int vxc_store_open_env(struct vxc_store *store, struct vxc_error *err)
         rv = open_env(store, store->path, store->options.map_size, err);
     }
     if (rv == 0) {
-        vxc_store_guard_lock(store->path);
+        vxc_store_add_sigbus_guard(store->path);
         set_close_on_exec(store->env);
         rv = open_databases(store, err);
     }
     /* The reader keeps its slot, so later reads on the loop thread need no mutex. */
     rv = rv != 0 ? rv : vxc_store_begin_read(store, err);
     if (rv == 0) {
-        vxc_store_open_cache(store);
+        vxc_store_init_page_caching(store);
     }
     vxc_store_end_reads(store);
     return rv;
 }
 
-static int load_and_start(struct vxc_store *store, struct vxc_error *err)
+static int load_state_and_start_thread(struct vxc_store *store, struct vxc_error *err)
 {
-    int rv = vxc_store_check_lmdb(err);
+    int rv = vxc_store_check_lmdb_version(err);
 
-    rv = rv != 0 || store->options.env != NULL ? rv : find_or_create(store, err);
+    rv = rv != 0 || store->options.env != NULL ? rv : check_or_create_state(store, err);
     rv = rv != 0 ? rv : vxc_store_open_env(store, err);
     if (rv == 0) {
         rv = vxc_store_load_meta(store, &store->writer.sums, err);
@@ -380,14 +380,14 @@ static int load_and_start(struct vxc_store *store, struct vxc_error *err)
         vxc_store_end_reads(store);
         vxc_store_remove_partial_copy(store);
     }
-    vxc_store_detect_reserve(store);
+    vxc_store_detect_full_reserve(store);
     if (store->options.compact_at_open) {
         rv = vxc_store_compact_at_open(store, err);
     }
     if (rv != 0) {
         return rv;
     }
-    vxc_store_regain_reserve(store);
+    vxc_store_restore_released_reserve(store);
     store->allocated_bytes = vxc_store_top_up_reserve(store, store->allocated_bytes);
     return vxc_store_writer_start(store, err);
 }
@@ -413,7 +413,7 @@ int vxc_store_open(const char *path, const struct vxc_store_options *options,
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
     s->options = *options;
-    atomic_init(&s->claimed_bytes, UINT64_MAX);
+    atomic_init(&s->keep_free_bytes, UINT64_MAX);
     if (s->options.map_size == 0) {
         s->options.map_size = MAP_SIZE_DEFAULT;
     }
@@ -426,7 +426,8 @@ int vxc_store_open(const char *path, const struct vxc_store_options *options,
         return rv;
     }
     s->path = copy_path(path);
-    rv = s->path == NULL ? vxc_error_set(err, VXC_ENOMEM, "out of memory") : load_and_start(s, err);
+    rv = s->path == NULL ? vxc_error_set(err, VXC_ENOMEM, "out of memory")
+                         : load_state_and_start_thread(s, err);
     if (rv != 0) {
         vxc_store_close(s);
         return rv;
@@ -504,9 +505,9 @@ struct vxc_store_reader vxc_store_oldest_reader(const struct vxc_store *store)
                                      .txnid = readers.other_pid != 0 ? readers.other_txnid : 0};
 }
 
-int vxc_store_reader_process(const struct vxc_store *store, int pid)
+int vxc_store_translate_reader_pid(const struct vxc_store *store, int pid)
 {
-    return vxc_lmdb_lock_find_process(store->path, pid);
+    return vxc_lmdb_lock_translate_reader_pid(store->path, pid);
 }
 
 int vxc_store_lock_holder(const struct vxc_store *store)

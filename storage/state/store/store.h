@@ -79,7 +79,7 @@ struct vxc_store_change {
 /* The version of the loaded LMDB: 931 is 0.9.31. Any thread. */
 unsigned vxc_store_lmdb_version(void);
 /* VXC_EUNSUPPORTED unless the store supports the loaded LMDB. Opening a store checks this too. */
-int vxc_store_check_lmdb(struct vxc_error *err);
+int vxc_store_check_lmdb_version(struct vxc_error *err);
 
 /* Creates the directory if it is missing. VXC_ECORRUPT (truncated file, unreadable pages),
  * VXC_ENOSPC, VXC_EREADONLY, VXC_EVERSION (a newer format), VXC_ELOCKED (lock.mdb), VXC_EIO. */
@@ -130,37 +130,38 @@ void vxc_store_commit(struct vxc_store *store, const struct vxc_store_changes *c
 /* True from the start of a commit until it is collected. */
 bool vxc_store_busy(const struct vxc_store *store);
 
-/* The fd becomes readable when a commit or sync finishes; vxc_store_collect() then returns true,
- * once per commit. A synchronous store that is out of space retries its commit in each collect. */
-int vxc_store_fd(const struct vxc_store *store);
-bool vxc_store_collect(struct vxc_store *store);
+/* The fd becomes readable when a commit or sync finishes; vxc_store_collect_finished_commit() then
+ * returns true, once per commit. A synchronous store that is out of space retries its commit in
+ * each collect. */
+int vxc_store_completion_fd(const struct vxc_store *store);
+bool vxc_store_collect_finished_commit(struct vxc_store *store);
 /* Blocks until any running commit and sync have finished. The commit must still be collected. */
 void vxc_store_wait(struct vxc_store *store);
 /* Waits for a commit that will never be collected. If it runs out of space, it is dropped instead
  * of retried; its rows are in the Raft log. Afterward the store is not busy. */
-void vxc_store_abandon(struct vxc_store *store);
+void vxc_store_abandon_commit(struct vxc_store *store);
 
 /* A number that changes whenever a commit or a sync finishes or is retried. */
-uint64_t vxc_store_progress(struct vxc_store *store);
-/* Makes vxc_store_progress() also change while a commit or sync advances, however slowly, until
- * none is pending. This starts a thread, so use it only for a long-running job. */
-void vxc_store_watch(struct vxc_store *store);
+uint64_t vxc_store_progress_counter(struct vxc_store *store);
+/* Makes vxc_store_progress_counter() also change while a commit or sync advances, however slowly,
+ * until none is pending. This starts a thread, so use it only for a long-running job. */
+void vxc_store_start_progress_monitor(struct vxc_store *store);
 
 /* With true, the commit that is started next spreads its writes over at most
  * VXC_COMMIT_PACE_MS_MAX, so that they do not delay the Raft log. Pacing ends with false,
  * vxc_store_expedite_commit() or vxc_store_wait(). A synchronous store is never paced. */
-void vxc_store_pace(struct vxc_store *store, bool paced);
+void vxc_store_set_commit_pacing(struct vxc_store *store, bool paced);
 
 /* While true, LMDB keeps its page buffers: releasing them blocks the loop, and the next commit
  * would need them again. */
 void vxc_store_expect_large_commit(struct vxc_store *store, bool expected);
 
 /* Clients are waiting for the running commit: it should not pause or wait for a compaction. */
-void vxc_store_hurry(struct vxc_store *store);
+void vxc_store_expedite_commit(struct vxc_store *store);
 
 /* Withdraws a failed commit that is waiting for a retry; never blocks. The store is then not busy,
  * but reports no space until the next commit succeeds. */
-bool vxc_store_withdraw(struct vxc_store *store);
+bool vxc_store_withdraw_failed_commit(struct vxc_store *store);
 
 /* Makes all finished commits durable (mdb_env_sync), as a job of the storage thread. When it
  * completes, stats.synced_index has the index that it covers. */
@@ -169,7 +170,7 @@ void vxc_store_sync(struct vxc_store *store);
 /* Deletes up to VXC_RECLAIM_ROWS_PER_COMMIT rows of cleared objects, and returns true if more are
  * left. Only for a synchronous store without a pending commit; a storage thread does this
  * itself. */
-bool vxc_store_reclaim(struct vxc_store *store);
+bool vxc_store_delete_garbage_rows(struct vxc_store *store);
 
 struct vxc_store_stats {
     uint64_t commits_total;
@@ -218,7 +219,7 @@ bool vxc_store_space(struct vxc_store *store, struct vxc_store_space *space);
 /* Sets the bytes of the file system that the state must leave free, mainly for the Raft log. A
  * compaction waits while most of the space that it frees would be needed for that. The default
  * suits a Raft log with two segments. */
-void vxc_store_set_claimed(struct vxc_store *store, uint64_t bytes);
+void vxc_store_set_keep_free_bytes(struct vxc_store *store, uint64_t bytes);
 /* Preallocates the whole reserve from now on, in the background. */
 void vxc_store_grow_reserve(struct vxc_store *store);
 
@@ -238,6 +239,6 @@ void vxc_store_health(struct vxc_store *store, struct vxc_store_health *health);
  * namespace; 0 = none. */
 int vxc_store_lock_holder(const struct vxc_store *store);
 /* Translates a reader's pid from its own PID namespace to ours; 0 = not visible. */
-int vxc_store_reader_process(const struct vxc_store *store, int pid);
+int vxc_store_translate_reader_pid(const struct vxc_store *store, int pid);
 
 #endif

@@ -34,7 +34,7 @@ static uint64_t number_after(const char *text, const char *name)
 }
 
 /* Bytes that the storage thread has written, or read from the disk by page faults. */
-static uint64_t io_bytes(const struct vxc_store *store)
+static uint64_t storage_thread_io_bytes(const struct vxc_store *store)
 {
     char text[512];
     ssize_t size;
@@ -51,7 +51,7 @@ static uint64_t io_bytes(const struct vxc_store *store)
     return number_after(text, "wchar:") + number_after(text, "read_bytes:");
 }
 
-static uint64_t cpu_ms(const struct vxc_store *store)
+static uint64_t storage_thread_cpu_ms(const struct vxc_store *store)
 {
     struct timespec used;
     clockid_t clock;
@@ -70,7 +70,7 @@ static long voluntary_context_switches(void)
     return getrusage(RUSAGE_THREAD, &usage) == 0 ? usage.ru_nvcsw : 0;
 }
 
-static bool is_needed(struct vxc_store *store)
+static bool is_monitor_needed(struct vxc_store *store)
 {
     bool pending;
 
@@ -82,7 +82,7 @@ static bool is_needed(struct vxc_store *store)
 
 /* Follows a flush through the file; starts no I/O. A wait that blocked and returned is progress.
  * The descriptor is not LMDB's, because a wait consumes the I/O error that LMDB has to see. */
-static void follow_writeback(struct vxc_store *store, int fd)
+static void observe_writeback_progress(struct vxc_store *store, int fd)
 {
     struct stat file;
 
@@ -102,10 +102,10 @@ static void follow_writeback(struct vxc_store *store, int fd)
     }
 }
 
-static void sample(struct vxc_store *store, uint64_t *bytes, uint64_t *used_ms)
+static void sample_progress(struct vxc_store *store, uint64_t *bytes, uint64_t *used_ms)
 {
-    const uint64_t bytes_now = io_bytes(store);
-    const uint64_t used_ms_now = cpu_ms(store);
+    const uint64_t bytes_now = storage_thread_io_bytes(store);
+    const uint64_t used_ms_now = storage_thread_cpu_ms(store);
     char path[4200];
     int fd;
 
@@ -117,29 +117,29 @@ static void sample(struct vxc_store *store, uint64_t *bytes, uint64_t *used_ms)
     (void)snprintf(path, sizeof path, "%s/data.mdb", store->path);
     fd = open(path, O_RDONLY | O_CLOEXEC); /* reopened each time: a compaction replaces the file */
     if (fd >= 0) {
-        follow_writeback(store, fd);
+        observe_writeback_progress(store, fd);
         (void)close(fd); /* opened for reading */
     }
 }
 
-static void *watch_thread(void *data)
+static void *run_monitor(void *data)
 {
     struct vxc_store *store = data;
-    uint64_t bytes = io_bytes(store);
-    uint64_t used_ms = cpu_ms(store);
+    uint64_t bytes = storage_thread_io_bytes(store);
+    uint64_t used_ms = storage_thread_cpu_ms(store);
 
     (void)pthread_setname_np(pthread_self(), "vxc-store-watch"); /* for ps and top */
-    for (unsigned polls = 1; is_needed(store); polls++) {
+    for (unsigned polls = 1; is_monitor_needed(store); polls++) {
         (void)poll(NULL, 0, POLL_INTERVAL_MS);
         if (polls % POLLS_PER_SAMPLE == 0) {
-            sample(store, &bytes, &used_ms);
+            sample_progress(store, &bytes, &used_ms);
         }
     }
     atomic_store(&store->watch.running, false);
     return NULL;
 }
 
-static void join(struct vxc_store_watch *watch)
+static void join_monitor_thread(struct vxc_store_progress_monitor *watch)
 {
     if (watch->joinable) {
         (void)pthread_join(watch->thread, NULL); /* cannot fail for a joinable thread */
@@ -147,28 +147,28 @@ static void join(struct vxc_store_watch *watch)
     }
 }
 
-void vxc_store_watch(struct vxc_store *store)
+void vxc_store_start_progress_monitor(struct vxc_store *store)
 {
-    struct vxc_store_watch *watch = &store->watch;
+    struct vxc_store_progress_monitor *watch = &store->watch;
 
     if (!store->thread_started || atomic_load(&watch->running)) {
         return;
     }
-    join(watch); /* the previous thread has finished */
+    join_monitor_thread(watch); /* the previous thread has finished */
     atomic_store(&watch->running, true);
-    watch->joinable = vxc_thread_create(&watch->thread, watch_thread, store) == 0;
+    watch->joinable = vxc_thread_create(&watch->thread, run_monitor, store) == 0;
     if (!watch->joinable) {
         atomic_store(&watch->running, false); /* the next call tries again */
     }
 }
 
-void vxc_store_watch_stop(struct vxc_store *store)
+void vxc_store_stop_progress_monitor(struct vxc_store *store)
 {
     atomic_store(&store->watch.stopping, true);
-    join(&store->watch);
+    join_monitor_thread(&store->watch);
 }
 
-uint64_t vxc_store_progress(struct vxc_store *store)
+uint64_t vxc_store_progress_counter(struct vxc_store *store)
 {
     uint64_t jobs;
 

@@ -41,7 +41,7 @@ static bool is_no_space(const struct vxc_store *store, int rc)
 }
 
 /* A synchronous store cannot wait for the other process, because its caller would hang. */
-static bool is_locked_out(const struct vxc_store *store, int rc)
+static bool is_blocked_by_other_process(const struct vxc_store *store, int rc)
 {
     return rc == VXC_LMDB_LOCK_HELD && !store->options.synchronous;
 }
@@ -74,7 +74,7 @@ static void clear_dead_readers(struct vxc_store *store)
 
 /* Adapts the reserve and the map's madvise() mode to the file size: after a commit, and while
  * idle. */
-static void maintain_file(struct vxc_store *store)
+static void update_reserve_and_madvise(struct vxc_store *store)
 {
     const bool was_due = store->reserve_due;
     uint64_t allocated = store->allocated_bytes;
@@ -82,7 +82,7 @@ static void maintain_file(struct vxc_store *store)
     store->env_in_use = true;
     (void)pthread_mutex_unlock(&store->mutex);
     allocated = vxc_store_top_up_reserve(store, allocated);
-    vxc_store_update_advice(store);
+    vxc_store_update_madvise(store);
     (void)pthread_mutex_lock(&store->mutex);
     store->env_in_use = false;
     store->allocated_bytes = allocated;
@@ -96,11 +96,12 @@ static int try_commit(struct vxc_store *store)
 }
 
 /* Returns false if it must be retried. */
-static bool reclaim(struct vxc_store *store)
+static bool try_delete_garbage(struct vxc_store *store)
 {
-    const int rc = vxc_store_must_wait_for_reader(store) ? ENOSPC : vxc_store_commit_reclaim(store);
+    const int rc =
+        vxc_store_must_wait_for_reader(store) ? ENOSPC : vxc_store_commit_garbage_deletion(store);
 
-    if (rc != 0 && !is_no_space(store, rc) && !is_locked_out(store, rc)) {
+    if (rc != 0 && !is_no_space(store, rc) && !is_blocked_by_other_process(store, rc)) {
         vxc_fatal("%s/data.mdb: reclaim: %s", store->path, vxc_lmdb_strerror(rc));
     }
     return rc == 0;
@@ -108,14 +109,14 @@ static bool reclaim(struct vxc_store *store)
 
 /* Makes more of the file reusable: the rows of cleared objects, and the pages that the last commit
  * freed, which LMDB reuses only after another. Returns false if nothing was gained. */
-static bool release_pages(struct vxc_store *store)
+static bool make_pages_reusable(struct vxc_store *store)
 {
     struct vxc_store_writer *writer = &store->writer;
 
-    if (writer->pages_released || !reclaim(store)) {
+    if (writer->pages_released || !try_delete_garbage(store)) {
         return false;
     }
-    writer->pages_released = !writer->garbage_left && reclaim(store);
+    writer->pages_released = !writer->garbage_left && try_delete_garbage(store);
     return true;
 }
 
@@ -132,18 +133,18 @@ static bool run_commit(struct vxc_store *store)
     (void)pthread_mutex_unlock(&store->mutex);
     clear_dead_readers(store);
     if (store->writer.freed_many_pages) {
-        (void)reclaim(store); /* on failure, the file merely grows more */
+        (void)try_delete_garbage(store); /* on failure, the file merely grows more */
     }
     store->writer.paused_us = 0;
     rc = try_commit(store);
-    vxc_store_pace(store, false);
+    vxc_store_set_commit_pacing(store, false);
     full = is_no_space(store, rc);
     /* The failure is not reported if a second attempt succeeds. */
-    if (full && (release_pages(store) || !was_full)) {
+    if (full && (make_pages_reusable(store) || !was_full)) {
         rc = try_commit(store);
         full = is_no_space(store, rc);
     }
-    if (rc != 0 && !full && !is_locked_out(store, rc)) {
+    if (rc != 0 && !full && !is_blocked_by_other_process(store, rc)) {
         vxc_fatal("%s/data.mdb: commit of entry %llu: %s", store->path,
                   (unsigned long long)store->job.meta.applied_index, vxc_lmdb_strerror(rc));
     }
@@ -151,9 +152,9 @@ static bool run_commit(struct vxc_store *store)
     store->writer.pages_released = store->writer.pages_released && full;
     (void)pthread_mutex_lock(&store->mutex);
 
-    maintain_file(store);
+    update_reserve_and_madvise(store);
     store->stats.no_space = full;
-    store->stats.locked_out = is_locked_out(store, rc);
+    store->stats.locked_out = is_blocked_by_other_process(store, rc);
     if (rc != 0) {
         store->stats.no_space_total += full;
         store->awaits_retry = true;
@@ -197,12 +198,12 @@ static void run_sync(struct vxc_store *store)
     signal_done(store);
 }
 
-static void run_reclaim(struct vxc_store *store)
+static void run_garbage_deletion(struct vxc_store *store)
 {
     clear_dead_readers(store);
     store->env_in_use = true;
     (void)pthread_mutex_unlock(&store->mutex);
-    (void)reclaim(store); /* retried later on failure */
+    (void)try_delete_garbage(store); /* retried later on failure */
     (void)pthread_mutex_lock(&store->mutex);
     store->env_in_use = false;
     store->stats.garbage_left = store->writer.garbage_left;
@@ -250,7 +251,7 @@ static void release_memory(struct vxc_store *store)
     }
 }
 
-static uint64_t idle_ms(struct vxc_store *store)
+static uint64_t idle_wait_ms(struct vxc_store *store)
 {
     return store->trim_due              ? 0
            : store->writer.garbage_left ? RECLAIM_PAUSE_MS
@@ -264,20 +265,20 @@ static uint64_t idle_ms(struct vxc_store *store)
 static void run_idle(struct vxc_store *store)
 {
     const bool garbage = store->writer.garbage_left;
-    const bool elapsed = wait_for_work(store, idle_ms(store));
+    const bool elapsed = wait_for_work(store, idle_wait_ms(store));
 
     if (!elapsed || has_job(store)) {
         return;
     }
     if (garbage) {
-        run_reclaim(store);
+        run_garbage_deletion(store);
     } else {
         clear_dead_readers(store);
         if (vxc_store_wants_compaction(store, true)) {
             vxc_store_compact(store); /* also reopens the environment */
-            maintain_file(store);
+            update_reserve_and_madvise(store);
         } else {
-            maintain_file(store);
+            update_reserve_and_madvise(store);
             release_memory(store);
         }
     }
@@ -299,7 +300,7 @@ static void *storage_thread(void *data)
             if (run_commit(store)) {
                 if (vxc_store_wants_compaction(store, false)) {
                     vxc_store_compact(store);
-                    maintain_file(store);
+                    update_reserve_and_madvise(store);
                 }
                 continue;
             }
@@ -311,7 +312,7 @@ static void *storage_thread(void *data)
         } else if (store->closing) {
             break;
         } else if (store->reserve_due) {
-            maintain_file(store);
+            update_reserve_and_madvise(store);
         } else {
             run_idle(store);
         }
@@ -339,8 +340,8 @@ int vxc_store_writer_start(struct vxc_store *store, struct vxc_error *err)
 void vxc_store_writer_stop(struct vxc_store *store)
 {
     if (store->thread_started) {
-        vxc_store_pace(store, false);
-        vxc_store_watch_stop(store);
+        vxc_store_set_commit_pacing(store, false);
+        vxc_store_stop_progress_monitor(store);
         (void)pthread_mutex_lock(&store->mutex);
         store->closing = true;
         (void)pthread_cond_signal(&store->work);
@@ -352,10 +353,10 @@ void vxc_store_writer_stop(struct vxc_store *store)
 
 /* ---- called by the loop thread ---- */
 
-static void submit(struct vxc_store *store)
+static void submit_commit(struct vxc_store *store)
 {
     store->commit_pending = true;
-    store->hurried = false;
+    store->has_waiting_clients = false;
     if (store->options.synchronous) {
         (void)run_commit(store); /* stays pending without space; collect retries it */
     } else {
@@ -377,7 +378,7 @@ void vxc_store_commit(struct vxc_store *store, const struct vxc_store_changes *c
         vxc_fatal("out of memory for a commit");
     }
     store->job.meta.configuration = vxc_buffer_slice(&store->job.configuration);
-    submit(store);
+    submit_commit(store);
     (void)pthread_mutex_unlock(&store->mutex);
 }
 
@@ -392,20 +393,20 @@ bool vxc_store_busy(const struct vxc_store *store)
     return busy;
 }
 
-void vxc_store_hurry(struct vxc_store *store)
+void vxc_store_expedite_commit(struct vxc_store *store)
 {
-    vxc_store_pace(store, false);
+    vxc_store_set_commit_pacing(store, false);
     (void)pthread_mutex_lock(&store->mutex);
-    store->hurried = true;
+    store->has_waiting_clients = true;
     (void)pthread_mutex_unlock(&store->mutex);
 }
 
-int vxc_store_fd(const struct vxc_store *store)
+int vxc_store_completion_fd(const struct vxc_store *store)
 {
     return store->event_fd;
 }
 
-static void adopt_meta(struct vxc_store *store)
+static void take_meta_of_finished_commit(struct vxc_store *store)
 {
     struct vxc_buffer old = store->configuration;
 
@@ -415,7 +416,7 @@ static void adopt_meta(struct vxc_store *store)
     store->digest = store->committed_digest;
 }
 
-bool vxc_store_collect(struct vxc_store *store)
+bool vxc_store_collect_finished_commit(struct vxc_store *store)
 {
     uint64_t counter;
     ssize_t got = read(store->event_fd, &counter, sizeof counter);
@@ -429,7 +430,7 @@ bool vxc_store_collect(struct vxc_store *store)
     collected = store->commit_done;
     if (collected) {
         store->commit_done = false;
-        adopt_meta(store);
+        take_meta_of_finished_commit(store);
         vxc_store_end_reads(store); /* the next read sees the new commit */
     }
     vxc_store_reopen_if_due(store);
@@ -439,7 +440,7 @@ bool vxc_store_collect(struct vxc_store *store)
 
 void vxc_store_wait(struct vxc_store *store)
 {
-    vxc_store_pace(store, false);
+    vxc_store_set_commit_pacing(store, false);
     (void)pthread_mutex_lock(&store->mutex);
     store->waiters++;
     (void)pthread_cond_signal(&store->work); /* the storage thread may be awaiting a swap */
@@ -454,9 +455,9 @@ void vxc_store_wait(struct vxc_store *store)
     (void)pthread_mutex_unlock(&store->mutex);
 }
 
-void vxc_store_abandon(struct vxc_store *store)
+void vxc_store_abandon_commit(struct vxc_store *store)
 {
-    vxc_store_pace(store, false);
+    vxc_store_set_commit_pacing(store, false);
     (void)pthread_mutex_lock(&store->mutex);
     if (store->options.synchronous && store->commit_pending) {
         drop_commit(store);
@@ -471,7 +472,7 @@ void vxc_store_abandon(struct vxc_store *store)
     (void)pthread_mutex_unlock(&store->mutex);
 }
 
-bool vxc_store_withdraw(struct vxc_store *store)
+bool vxc_store_withdraw_failed_commit(struct vxc_store *store)
 {
     bool withdrawn;
 
@@ -497,14 +498,14 @@ void vxc_store_sync(struct vxc_store *store)
     (void)pthread_mutex_unlock(&store->mutex);
 }
 
-bool vxc_store_reclaim(struct vxc_store *store)
+bool vxc_store_delete_garbage_rows(struct vxc_store *store)
 {
     bool left;
 
     vxc_check(store->options.synchronous);
     (void)pthread_mutex_lock(&store->mutex);
     if (!store->commit_pending && store->writer.garbage_left) {
-        run_reclaim(store);
+        run_garbage_deletion(store);
     }
     left = store->writer.garbage_left;
     (void)pthread_mutex_unlock(&store->mutex);

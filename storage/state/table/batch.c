@@ -10,7 +10,7 @@ void vxc_rows_append(struct vxc_row ***rows, size_t *count, size_t *capacity, st
     if (*count == *capacity) {
         *capacity = *capacity == 0 ? INITIAL_CAPACITY : *capacity * 2;
         *rows = vxc_realloc(*rows, *capacity * sizeof(struct vxc_row *));
-        vxc_need_memory(*rows != NULL, "modified rows");
+        vxc_exit_unless_allocated(*rows != NULL, "modified rows");
     }
     (*rows)[(*count)++] = row;
 }
@@ -19,7 +19,7 @@ struct vxc_batch *vxc_batch_create(uint32_t epoch)
 {
     struct vxc_batch *batch = vxc_calloc(1, sizeof *batch);
 
-    vxc_need_memory(batch != NULL, "modified rows");
+    vxc_exit_unless_allocated(batch != NULL, "modified rows");
     batch->epoch = epoch;
     return batch;
 }
@@ -27,7 +27,7 @@ struct vxc_batch *vxc_batch_create(uint32_t epoch)
 void vxc_batch_drop_views(struct vxc_batch *batch)
 {
     for (int db = 0; db < VXC_DB_COUNT; db++) {
-        vxc_table_view_clear(&batch->views[db]);
+        vxc_table_sorted_view_clear(&batch->views[db]);
     }
     vxc_free(batch->sorted);
     batch->sorted = NULL;
@@ -47,5 +47,5 @@ size_t vxc_batch_add(struct vxc_batch *batch, struct vxc_row *row)
 {
     vxc_rows_append(&batch->rows, &batch->count, &batch->capacity, row);
     row->epoch = batch->epoch;
-    return vxc_table_view_add(&batch->views[vxc_packed_database(vxc_row_key_of(row))], row);
+    return vxc_table_sorted_view_add(&batch->views[vxc_packed_database(vxc_row_key_of(row))], row);
 }

@@ -99,7 +99,7 @@ static void resize(const struct vxc_index *index, struct vxc_index_shard *shard,
     const size_t size = (size_t)buckets * sizeof *shard->buckets;
 
     shard->buckets = buckets > UINT32_MAX ? NULL : vxc_aligned_malloc(VXC_CACHE_LINE_SIZE, size);
-    vxc_need_memory(shard->buckets != NULL, "the in-memory table");
+    vxc_exit_unless_allocated(shard->buckets != NULL, "the in-memory table");
     memset(shard->buckets, 0, size);
     shard->bucket_count = (uint32_t)buckets;
     for (uint32_t at = 0; at < old.bucket_count; at++) {
@@ -199,13 +199,13 @@ void vxc_index_prefetch_row(const struct vxc_index *index, uint64_t hash)
     }
 }
 
-struct position {
+struct bucket_slot {
     struct vxc_index_bucket *bucket; /* NULL = not found */
     unsigned slot;
 };
 
-static inline struct position locate(const struct vxc_index *index, struct vxc_slice key,
-                                     uint64_t hash)
+static inline struct bucket_slot find_slot_by_key(const struct vxc_index *index,
+                                                  struct vxc_slice key, uint64_t hash)
 {
     const struct vxc_index_shard *shard = &index->shards[hash % VXC_INDEX_SHARDS];
     uint32_t at = home_bucket(shard, hash);
@@ -218,19 +218,19 @@ static inline struct position locate(const struct vxc_index *index, struct vxc_s
             const struct vxc_row *row = bucket->rows[first_slot(slots)];
 
             if (row->key_size == key.size && memcmp(row->data, key.data, key.size) == 0) {
-                return (struct position){bucket, first_slot(slots)};
+                return (struct bucket_slot){bucket, first_slot(slots)};
             }
         }
         if (bucket->overflow_count == 0) {
             break;
         }
     }
-    return (struct position){0};
+    return (struct bucket_slot){0};
 }
 
 struct vxc_row *vxc_index_find(const struct vxc_index *index, struct vxc_slice key, uint64_t hash)
 {
-    const struct position found = locate(index, key, hash);
+    const struct bucket_slot found = find_slot_by_key(index, key, hash);
 
     return found.bucket == NULL ? NULL : found.bucket->rows[found.slot];
 }
@@ -262,10 +262,10 @@ void vxc_index_insert(struct vxc_index *index, struct vxc_row *row, uint64_t has
     insert_into_shard(shard, row, hash);
 }
 
-static struct position locate_row(const struct vxc_index *index, const struct vxc_row *row,
-                                  uint64_t hash)
+static struct bucket_slot find_slot_of_row(const struct vxc_index *index, const struct vxc_row *row,
+                                           uint64_t hash)
 {
-    const struct position found = locate(index, vxc_row_key_of(row), hash);
+    const struct bucket_slot found = find_slot_by_key(index, vxc_row_key_of(row), hash);
 
     vxc_check(found.bucket != NULL && found.bucket->rows[found.slot] == row);
     return found;
@@ -274,7 +274,7 @@ static struct position locate_row(const struct vxc_index *index, const struct vx
 void vxc_index_replace(struct vxc_index *index, const struct vxc_row *old, struct vxc_row *row,
                        uint64_t hash)
 {
-    const struct position found = locate_row(index, old, hash);
+    const struct bucket_slot found = find_slot_of_row(index, old, hash);
 
     found.bucket->rows[found.slot] = row;
 }
@@ -283,7 +283,7 @@ void vxc_index_replace(struct vxc_index *index, const struct vxc_row *old, struc
 static struct vxc_index_shard *unlink_row(struct vxc_index *index, const struct vxc_row *row)
 {
     const uint64_t hash = hash_of_row(index, row);
-    const struct position found = locate_row(index, row, hash);
+    const struct bucket_slot found = find_slot_of_row(index, row, hash);
     struct vxc_index_shard *shard = &index->shards[hash % VXC_INDEX_SHARDS];
 
     found.bucket->tags[found.slot] = 0;
@@ -311,8 +311,9 @@ void vxc_index_remove(struct vxc_index *index, const struct vxc_row *row)
     shrink_if_sparse(index, unlink_row(index, row));
 }
 
-unsigned vxc_index_sweep(struct vxc_index *index,
-                         bool (*should_evict)(void *data, struct vxc_row *row), void *data)
+unsigned vxc_index_evict_from_next_bucket(struct vxc_index *index,
+                                          bool (*should_evict)(void *data, struct vxc_row *row),
+                                          void *data)
 {
     struct vxc_index_shard *shard = &index->shards[index->hand.shard];
     unsigned visited = 0;

@@ -35,14 +35,15 @@ struct vxc_row {
     uint32_t epoch;
     uint32_t value_size;
     uint16_t key_size : 14;
-    uint16_t deleted : 1;     /* a tombstone */
-    uint16_t is_external : 1; /* the inline buffer holds a pointer to a struct vxc_row_external */
-    uint8_t size_class;       /* encodes the size of the allocation */
-    uint8_t flags;            /* loop thread only, so it shares no byte with the other fields */
-    uint8_t data[];           /* the key, then the inline value buffer */
+    uint16_t deleted : 1; /* a tombstone */
+    uint16_t
+        is_external : 1; /* the inline buffer holds a pointer to a struct vxc_row_external_buffer */
+    uint8_t size_class;  /* encodes the size of the allocation */
+    uint8_t flags;       /* loop thread only, so it shares no byte with the other fields */
+    uint8_t data[];      /* the key, then the inline value buffer */
 };
 
-struct vxc_row_external {
+struct vxc_row_external_buffer {
     size_t capacity;
     uint8_t data[];
 };
@@ -74,7 +75,7 @@ bool vxc_row_fits(const struct vxc_row *row, size_t value_size);
 bool vxc_row_is_oversized(const struct vxc_row *row, size_t value_size);
 /* Gives the row a new external buffer for `value_size` bytes, without copying the value. The caller
  * frees *old, the previous one or NULL. */
-void vxc_row_grow(struct vxc_row *row, size_t value_size, struct vxc_row_external **old);
+void vxc_row_grow(struct vxc_row *row, size_t value_size, struct vxc_row_external_buffer **old);
 /* Bytes of memory, including the overhead of the allocator and the index. */
 uint64_t vxc_row_bytes(struct vxc_row *row);
 
@@ -125,8 +126,9 @@ void vxc_index_replace(struct vxc_index *index, const struct vxc_row *old, struc
                        uint64_t hash);
 /* Visits the next bucket, in a cycle over all, and frees the rows for which `should_evict` is true.
  * Returns the number of rows visited. */
-unsigned vxc_index_sweep(struct vxc_index *index,
-                         bool (*should_evict)(void *data, struct vxc_row *row), void *data);
+unsigned vxc_index_evict_from_next_bucket(struct vxc_index *index,
+                                          bool (*should_evict)(void *data, struct vxc_row *row),
+                                          void *data);
 
 /* ---- views (view.c) ---- */
 
@@ -135,27 +137,28 @@ enum {
     VXC_VIEW_RUN_ROWS = 32768, /* sorting this many takes about 3 ms */
 };
 
-struct vxc_table_view_node;  /* a skip list node */
-struct vxc_table_view_chunk; /* an arena block for nodes */
+struct vxc_table_sorted_view_node;  /* a skip list node */
+struct vxc_table_sorted_view_chunk; /* an arena block for nodes */
 
 /* The rows of one database and batch, in key order. All zeros when empty. A row is either in `rows`
  * or in the skip list. */
-struct vxc_table_view {
+struct vxc_table_sorted_view {
     struct vxc_row **rows; /* sorted runs, then the rows that are still unsorted */
     size_t count;
     size_t capacity;
     size_t run_rows;
-    struct vxc_table_view_node *heads[VXC_VIEW_HEIGHT_MAX]; /* the first node of each level */
+    struct vxc_table_sorted_view_node
+        *heads[VXC_VIEW_HEIGHT_MAX]; /* the first node of each level */
     unsigned height;
     uint64_t random; /* PRNG state for node heights */
-    struct vxc_table_view_chunk *chunks;
+    struct vxc_table_sorted_view_chunk *chunks;
 };
 
 /* All zeros before its first use. A cursor may miss rows that are added after the seek. */
-struct vxc_table_view_cursor {
+struct vxc_table_sorted_view_cursor {
     struct vxc_row *row; /* NULL = the end */
-    const struct vxc_table_view *view;
-    const struct vxc_table_view_node *node;
+    const struct vxc_table_sorted_view *view;
+    const struct vxc_table_sorted_view_node *node;
     size_t *heap; /* for each run that has rows left, the position of the next */
     size_t heap_count;
     size_t heap_capacity;
@@ -164,14 +167,14 @@ struct vxc_table_view_cursor {
 void vxc_rows_sort(struct vxc_row **rows, size_t count);
 
 /* Returns the number of rows that it had to sort. */
-size_t vxc_table_view_add(struct vxc_table_view *view, struct vxc_row *row);
+size_t vxc_table_sorted_view_add(struct vxc_table_sorted_view *view, struct vxc_row *row);
 /* Frees everything but the rows. */
-void vxc_table_view_clear(struct vxc_table_view *view);
+void vxc_table_sorted_view_clear(struct vxc_table_sorted_view *view);
 /* Moves the cursor to the first row >= `from`. Returns the number of runs that it searched. */
-size_t vxc_table_view_seek(struct vxc_table_view *view, struct vxc_slice from,
-                           struct vxc_table_view_cursor *cursor);
-void vxc_table_view_step(struct vxc_table_view_cursor *cursor);
-void vxc_table_view_cursor_deinit(struct vxc_table_view_cursor *cursor);
+size_t vxc_table_sorted_view_seek(struct vxc_table_sorted_view *view, struct vxc_slice from,
+                                  struct vxc_table_sorted_view_cursor *cursor);
+void vxc_table_sorted_view_step(struct vxc_table_sorted_view_cursor *cursor);
+void vxc_table_sorted_view_cursor_deinit(struct vxc_table_sorted_view_cursor *cursor);
 
 /* ---- batches (batch.c) ---- */
 
@@ -184,7 +187,7 @@ struct vxc_batch {
     size_t count;
     size_t capacity;
     uint64_t bytes; /* memory of its rows */
-    struct vxc_table_view views[VXC_DB_COUNT];
+    struct vxc_table_sorted_view views[VXC_DB_COUNT];
     struct vxc_store_meta meta; /* set by the freeze; its configuration is in the buffer below */
     struct vxc_buffer configuration;
 };
@@ -192,7 +195,7 @@ struct vxc_batch {
 /* The number of freezes from this batch to the one with `epoch`. Epochs wrap around and skip 0, the
  * epoch of clean rows. Only the few batches that are not yet cleaned up have rows with their epoch,
  * so a number is free long before it is reused. */
-static inline uint32_t vxc_batch_distance(const struct vxc_batch *batch, uint32_t epoch)
+static inline uint32_t vxc_batch_epochs_until(const struct vxc_batch *batch, uint32_t epoch)
 {
     return epoch - batch->epoch - (epoch < batch->epoch ? 1 : 0);
 }
@@ -210,19 +213,19 @@ size_t vxc_batch_add(struct vxc_batch *batch, struct vxc_row *row);
 /* ---- the table ---- */
 
 enum {
-    VXC_TABLE_EXPECTED_MAX = VXC_TABLE_EXPECT_AHEAD / 2,
+    VXC_TABLE_UPCOMING_MAX = VXC_TABLE_PREFETCH_AHEAD / 2,
     VXC_TABLE_GAPS = 16,     /* ranges without live rows remembered per database */
     VXC_TABLE_GAP_ROWS = 16, /* tombstones that a scan must skip to remember a range */
 };
 
 /* A range [low, high) without live rows. Scans discover gaps, and puts shorten them. */
-struct vxc_table_gap {
+struct vxc_table_empty_range {
     struct vxc_row_key low;
     struct vxc_row_key high;
 };
 
-struct vxc_table_gaps {
-    struct vxc_table_gap *gaps; /* VXC_TABLE_GAPS entries; allocated on first use */
+struct vxc_table_empty_ranges {
+    struct vxc_table_empty_range *gaps; /* VXC_TABLE_GAPS entries; allocated on first use */
     unsigned count;
     unsigned replace_next;
 };
@@ -233,10 +236,10 @@ struct vxc_table {
     struct vxc_index index;
     /* Ring of the hashes of keys passed to vxc_table_prefetch_row(), whose rows are not yet
      * prefetched. The counters wrap around. */
-    uint64_t expected[VXC_TABLE_EXPECTED_MAX];
-    unsigned expected_begin, expected_end;
-    bool expects_more;       /* the last call was vxc_table_expect, not a get */
-    struct vxc_batch *dirty; /* never NULL */
+    uint64_t upcoming_hashes[VXC_TABLE_UPCOMING_MAX];
+    unsigned upcoming_begin, upcoming_end;
+    bool last_call_was_prefetch; /* the last call was vxc_table_prefetch_row, not a get */
+    struct vxc_batch *dirty;     /* never NULL */
     /* Oldest first, with consecutive epochs. The first is in the running commit. */
     struct vxc_batch *frozen[VXC_TABLE_FROZEN_MAX];
     unsigned frozen_count;
@@ -245,7 +248,7 @@ struct vxc_table {
     uint64_t committed_rows;     /* rows that await cleanup and were not changed again */
     uint64_t committed_bytes;
     size_t cached_in_turn_bytes; /* bytes of rows that entered the cache in this turn */
-    struct vxc_table_gaps gaps[VXC_DB_COUNT];
+    struct vxc_table_empty_ranges gaps[VXC_DB_COUNT];
     struct vxc_table_scan *idle_scans;
     size_t open_scans;
     struct vxc_error error;
@@ -253,7 +256,7 @@ struct vxc_table {
     uint64_t clean_bytes;
     uint64_t hits_total;
     uint64_t misses_total;
-    uint64_t work; /* see vxc_table_work() */
+    uint64_t work; /* see vxc_table_work_units_done() */
     struct vxc_stall_meter meter;
     uint64_t stalls_total;
     uint64_t stalled_us_total;
@@ -261,7 +264,7 @@ struct vxc_table {
 
 /* Measures the time spent waiting for the disk. Call it before and `after` each read of the
  * store. */
-static inline void vxc_table_measure_stall(struct vxc_table *table, bool after)
+static inline void vxc_table_measure_disk_wait(struct vxc_table *table, bool after)
 {
     const uint64_t us = table->meter.lap_us != NULL ? table->meter.lap_us(&table->meter, after) : 0;
 
@@ -275,7 +278,8 @@ void vxc_table_latch_error(struct vxc_table *table, const struct vxc_error *err)
 
 /* Truncates the remembered empty ranges that contain `key`, because a live row may now exist
  * there. */
-void vxc_table_gaps_truncate(struct vxc_table *table, enum vxc_database db, struct vxc_slice key);
+void vxc_table_truncate_empty_ranges(struct vxc_table *table, enum vxc_database db,
+                                     struct vxc_slice key);
 void vxc_table_scans_free(struct vxc_table *table);
 
 #endif

@@ -3,17 +3,17 @@
 
 enum { SHARDS_PER_ITEM = 8 }; /* this many empty shards cost as much to check as one row */
 
-struct sum {
+struct row_totals {
     uint64_t rows, bytes;
 };
 
-static void add_row(struct sum *sum, struct vxc_row *row)
+static void add_row(struct row_totals *sum, struct vxc_row *row)
 {
     sum->rows++;
     sum->bytes += vxc_row_bytes(row);
 }
 
-static struct vxc_row *find(const struct vxc_table *table, struct vxc_slice packed)
+static struct vxc_row *find_in_index(const struct vxc_table *table, struct vxc_slice packed)
 {
     return vxc_index_find(&table->index, packed, vxc_index_hash_packed(&table->index, packed));
 }
@@ -26,7 +26,7 @@ static bool is_detached(const struct vxc_row *row)
 /* The number of freezes since the batch was created. */
 static uint32_t batch_age(const struct vxc_table *table, const struct vxc_batch *batch)
 {
-    return vxc_batch_distance(batch, table->dirty->epoch);
+    return vxc_batch_epochs_until(batch, table->dirty->epoch);
 }
 
 /* A row's epoch determines its state only if the batches are numbered in order. */
@@ -50,9 +50,10 @@ static void check_batch_order(const struct vxc_table *table)
 }
 
 /* Scans skip the ranges that they remember as empty, and would miss a live row there. */
-static void check_outside_gaps(const struct vxc_table *table, const struct vxc_row *row)
+static void check_not_in_empty_range(const struct vxc_table *table, const struct vxc_row *row)
 {
-    const struct vxc_table_gaps *gaps = &table->gaps[vxc_packed_database(vxc_row_key_of(row))];
+    const struct vxc_table_empty_ranges *gaps =
+        &table->gaps[vxc_packed_database(vxc_row_key_of(row))];
     struct vxc_row_key buffer;
     const struct vxc_slice key = vxc_key_unpack(vxc_row_key_of(row), &buffer);
 
@@ -64,18 +65,18 @@ static void check_outside_gaps(const struct vxc_table *table, const struct vxc_r
 
 /* Adds up the rows from `first` on that still belong to the batch, and counts in *indexed those
  * that a lookup returns. */
-static struct sum sum_batch(const struct vxc_table *table, const struct vxc_batch *batch,
-                            size_t first, uint64_t *indexed)
+static struct row_totals sum_batch(const struct vxc_table *table, const struct vxc_batch *batch,
+                                   size_t first, uint64_t *indexed)
 {
-    struct sum sum = {0};
+    struct row_totals sum = {0};
 
     for (size_t i = first; i < batch->count; i++) {
         struct vxc_row *row = batch->rows[i];
 
         vxc_check(row->epoch != 0);
-        vxc_check(vxc_batch_distance(batch, row->epoch) <= batch_age(table, batch));
+        vxc_check(vxc_batch_epochs_until(batch, row->epoch) <= batch_age(table, batch));
         if (row->epoch == batch->epoch) {
-            vxc_check(is_detached(row) == (find(table, vxc_row_key_of(row)) != row));
+            vxc_check(is_detached(row) == (find_in_index(table, vxc_row_key_of(row)) != row));
             add_row(&sum, row);
             *indexed += !is_detached(row);
         }
@@ -86,14 +87,14 @@ static struct sum sum_batch(const struct vxc_table *table, const struct vxc_batc
 /* Returns the number of rows in the index that are not clean. */
 static uint64_t check_batches(const struct vxc_table *table)
 {
-    struct sum committed = {0};
+    struct row_totals committed = {0};
     uint64_t indexed = 0;
-    const struct sum dirty = sum_batch(table, table->dirty, 0, &indexed);
+    const struct row_totals dirty = sum_batch(table, table->dirty, 0, &indexed);
 
     vxc_check(indexed == table->dirty->count);
     vxc_check(dirty.bytes == table->dirty->bytes);
     for (unsigned i = 0; i < table->frozen_count; i++) {
-        const struct sum frozen = sum_batch(table, table->frozen[i], 0, &indexed);
+        const struct row_totals frozen = sum_batch(table, table->frozen[i], 0, &indexed);
 
         /* The storage thread reads these rows, so none may have been changed in place. */
         vxc_check(frozen.rows == table->frozen[i]->count);
@@ -101,7 +102,7 @@ static uint64_t check_batches(const struct vxc_table *table)
     }
     for (const struct vxc_batch *batch = table->committed; batch != NULL; batch = batch->next) {
         const size_t first = batch == table->committed ? table->cleanup_position : 0;
-        const struct sum sum = sum_batch(table, batch, first, &indexed);
+        const struct row_totals sum = sum_batch(table, batch, first, &indexed);
 
         committed.rows += sum.rows;
         committed.bytes += sum.bytes;
@@ -112,7 +113,7 @@ static uint64_t check_batches(const struct vxc_table *table)
 }
 
 static void check_shard(const struct vxc_table *table, const struct vxc_index_shard *shard,
-                        struct sum *clean)
+                        struct row_totals *clean)
 {
     uint32_t rows = 0;
 
@@ -127,11 +128,11 @@ static void check_shard(const struct vxc_table *table, const struct vxc_index_sh
         rows++;
         vxc_check(vxc_row_fits(row, row->value_size));
         if (row->epoch == 0) {
-            vxc_check(find(table, vxc_row_key_of(row)) == row);
+            vxc_check(find_in_index(table, vxc_row_key_of(row)) == row);
             vxc_check(!row->deleted);
             add_row(clean, row);
         } else if (row->epoch == table->dirty->epoch && !row->deleted) {
-            check_outside_gaps(table, row);
+            check_not_in_empty_range(table, row);
         }
     }
     vxc_check(rows == shard->row_count);
@@ -140,7 +141,7 @@ static void check_shard(const struct vxc_table *table, const struct vxc_index_sh
 /* Every row is clean or in a batch: a modified row outside the batches would never be committed. */
 static void check_rows(const struct vxc_table *table)
 {
-    struct sum clean = {0};
+    struct row_totals clean = {0};
     uint64_t rows = 0;
 
     for (unsigned i = 0; i < VXC_INDEX_SHARDS; i++) {
@@ -160,7 +161,8 @@ void vxc_table_invariant(const struct vxc_table *table, uint64_t step)
     vxc_check(table->open_scans == 0);
     vxc_check(table->clean_rows + table->dirty->count <= table->index.row_count);
     check_batch_order(table);
-    if (vxc_scan_is_due(step, table->index.row_count + VXC_INDEX_SHARDS / SHARDS_PER_ITEM)) {
+    if (vxc_invariant_scan_is_due(step,
+                                  table->index.row_count + VXC_INDEX_SHARDS / SHARDS_PER_ITEM)) {
         check_rows(table);
     }
 }
@@ -171,7 +173,7 @@ int vxc_table_peek(const struct vxc_table *table, enum vxc_database db, struct v
                    struct vxc_slice *body)
 {
     struct vxc_packed_key buffer;
-    struct vxc_row *row = find(table, vxc_key_pack(db, key, &buffer));
+    struct vxc_row *row = find_in_index(table, vxc_key_pack(db, key, &buffer));
 
     if (row == NULL) {
         return VXC_EUNKNOWN;

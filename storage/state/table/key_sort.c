@@ -14,7 +14,7 @@ enum {
     STACK_DEPTH_MAX = 256   /* deferred ranges; see quick_sort() */
 };
 
-struct range {
+struct items_to_sort {
     struct vxc_key_sort_item *items;
     size_t count;
     uint32_t depth; /* bytes that all keys of the range share */
@@ -22,7 +22,7 @@ struct range {
 
 /* Returns seven key bytes in the high part and their count in the low byte, so a shorter key sorts
  * first. */
-static uint64_t word_at(const struct vxc_key_sort_item *item, uint32_t depth)
+static uint64_t key_word_at_depth(const struct vxc_key_sort_item *item, uint32_t depth)
 {
     uint32_t left = item->size > depth ? item->size - depth : 0;
     uint64_t word = 0;
@@ -40,13 +40,13 @@ static uint64_t word_at(const struct vxc_key_sort_item *item, uint32_t depth)
     return word | left;
 }
 
-static void load_words(const struct range *r)
+static void load_key_words(const struct items_to_sort *r)
 {
     for (size_t i = 0; i < r->count; i++) {
         if (i + PREFETCH_DISTANCE < r->count) {
             __builtin_prefetch(r->items[i + PREFETCH_DISTANCE].key + r->depth);
         }
-        r->items[i].word = word_at(&r->items[i], r->depth);
+        r->items[i].word = key_word_at_depth(&r->items[i], r->depth);
     }
 }
 
@@ -66,7 +66,7 @@ static int compare_items(const struct vxc_key_sort_item *a, const struct vxc_key
     return (a->size > b->size) - (a->size < b->size);
 }
 
-static void insertion_sort(const struct range *r)
+static void insertion_sort(const struct items_to_sort *r)
 {
     for (size_t i = 1; i < r->count; i++) {
         struct vxc_key_sort_item moving = r->items[i];
@@ -88,7 +88,7 @@ static uint64_t median(uint64_t a, uint64_t b, uint64_t c)
     return a < c ? a : (b < c ? c : b);
 }
 
-static uint64_t pivot_of(const struct range *r)
+static uint64_t pivot_of(const struct items_to_sort *r)
 {
     const struct vxc_key_sort_item *p = r->items;
     size_t n = r->count;
@@ -111,7 +111,8 @@ static void swap_items(struct vxc_key_sort_item *a, struct vxc_key_sort_item *b)
 }
 
 /* Splits into words below, equal to and above the pivot (Dutch national flag). */
-static void partition(const struct range *r, uint64_t pivot, size_t *below_end, size_t *equal_end)
+static void partition(const struct items_to_sort *r, uint64_t pivot, size_t *below_end,
+                      size_t *equal_end)
 {
     size_t low = 0;
     size_t at = 0;
@@ -132,9 +133,9 @@ static void partition(const struct range *r, uint64_t pivot, size_t *below_end, 
 
 /* Continues with the smallest part and defers the two larger ones. The stack therefore holds at
  * most two ranges per halving, or 128 for any count. */
-__attribute__((noinline)) static void quick_sort(struct range r)
+__attribute__((noinline)) static void quick_sort(struct items_to_sort r)
 {
-    struct range stack[STACK_DEPTH_MAX];
+    struct items_to_sort stack[STACK_DEPTH_MAX];
     size_t depth = 0;
 
     for (;;) {
@@ -151,21 +152,21 @@ __attribute__((noinline)) static void quick_sort(struct range r)
         uint64_t pivot = pivot_of(&r);
 
         partition(&r, pivot, &below_end, &equal_end);
-        struct range parts[3] = {
+        struct items_to_sort parts[3] = {
             {r.items, below_end, r.depth},
             {r.items + below_end, equal_end - below_end, r.depth},
             {r.items + equal_end, r.count - equal_end, r.depth},
         };
         if ((pivot & 0xff) == WORD_MORE) {
             parts[1].depth = r.depth + WORD_BYTES;
-            load_words(&parts[1]);
+            load_key_words(&parts[1]);
         } else {
             parts[1].count = parts[1].count > 0 ? 1 : 0; /* equal keys: nothing left to order */
         }
         for (int i = 0; i < 2; i++) { /* largest first, smallest last */
             for (int j = 0; j < 2 - i; j++) {
                 if (parts[j].count < parts[j + 1].count) {
-                    struct range t = parts[j];
+                    struct items_to_sort t = parts[j];
                     parts[j] = parts[j + 1];
                     parts[j + 1] = t;
                 }
@@ -180,8 +181,8 @@ __attribute__((noinline)) static void quick_sort(struct range r)
 /* ---- radix sort ---- */
 
 /* One stable radix pass: distributes the items into `to` by one byte of their words. */
-static void scatter(const struct vxc_key_sort_item *from, struct vxc_key_sort_item *to,
-                    size_t count, unsigned shift, const size_t counts[RADIX])
+static void scatter_by_byte(const struct vxc_key_sort_item *from, struct vxc_key_sort_item *to,
+                            size_t count, unsigned shift, const size_t counts[RADIX])
 {
     size_t starts[RADIX];
     size_t start = 0;
@@ -196,7 +197,7 @@ static void scatter(const struct vxc_key_sort_item *from, struct vxc_key_sort_it
 }
 
 /* Sorts a range by its words alone (LSD radix sort). Skips bytes that are equal in all words. */
-__attribute__((noinline)) static void sort_words(const struct range *r,
+__attribute__((noinline)) static void sort_words(const struct items_to_sort *r,
                                                  struct vxc_key_sort_item *scratch)
 {
     size_t counts[8][RADIX];
@@ -213,7 +214,7 @@ __attribute__((noinline)) static void sort_words(const struct range *r,
         if (counts[byte][from[0].word >> (8 * byte) & 0xff] != r->count) {
             struct vxc_key_sort_item *t = to;
 
-            scatter(from, to, r->count, 8 * byte, counts[byte]);
+            scatter_by_byte(from, to, r->count, 8 * byte, counts[byte]);
             to = from;
             from = t;
         }
@@ -225,7 +226,7 @@ __attribute__((noinline)) static void sort_words(const struct range *r,
 
 /* Sorts by words, and recurses into runs of equal words: once per seven key bytes, at most 73
  * levels. The two sorts are not inlined, to keep this stack frame small. */
-static void sort_range(struct range r, struct vxc_key_sort_item *scratch)
+static void sort_range(struct items_to_sort r, struct vxc_key_sort_item *scratch)
 {
     if (r.count < RADIX_MIN || scratch == NULL) {
         quick_sort(r);
@@ -240,9 +241,9 @@ static void sort_range(struct range r, struct vxc_key_sort_item *scratch)
             end++;
         }
         if (end - begin > 1 && (word & 0xff) == WORD_MORE) {
-            struct range run = {r.items + begin, end - begin, r.depth + WORD_BYTES};
+            struct items_to_sort run = {r.items + begin, end - begin, r.depth + WORD_BYTES};
 
-            load_words(&run);
+            load_key_words(&run);
             if (run.count <= INSERTION_MAX) { /* the usual case: avoids the large stack frames */
                 insertion_sort(&run);
             } else {
@@ -256,9 +257,9 @@ void vxc_key_sort(struct vxc_key_sort_item *items, size_t count)
 {
     struct vxc_key_sort_item *scratch =
         count < RADIX_MIN ? NULL : vxc_malloc(count * sizeof *scratch);
-    struct range r = {items, count, 0};
+    struct items_to_sort r = {items, count, 0};
 
-    load_words(&r);
+    load_key_words(&r);
     sort_range(r, scratch); /* without scratch memory it is only slower */
     vxc_free(scratch);
 }

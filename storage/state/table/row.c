@@ -21,9 +21,9 @@ static _Noreturn void out_of_memory(void)
     vxc_fatal("out of memory for the in-memory table");
 }
 
-static struct vxc_row_external *external_buffer_of(const struct vxc_row *row)
+static struct vxc_row_external_buffer *external_buffer_of(const struct vxc_row *row)
 {
-    struct vxc_row_external *external;
+    struct vxc_row_external_buffer *external;
 
     memcpy(&external, row->data + row->key_size, sizeof external);
     return external;
@@ -102,10 +102,10 @@ bool vxc_row_is_oversized(const struct vxc_row *row, size_t value_size)
     return capacity >= WASTE_MIN && value_size < capacity / WASTE_FACTOR;
 }
 
-void vxc_row_grow(struct vxc_row *row, size_t value_size, struct vxc_row_external **old)
+void vxc_row_grow(struct vxc_row *row, size_t value_size, struct vxc_row_external_buffer **old)
 {
-    size_t size = class_size(size_class_of(sizeof(struct vxc_row_external) + value_size));
-    struct vxc_row_external *external = vxc_malloc(size);
+    size_t size = class_size(size_class_of(sizeof(struct vxc_row_external_buffer) + value_size));
+    struct vxc_row_external_buffer *external = vxc_malloc(size);
 
     if (external == NULL) {
         out_of_memory();
@@ -121,7 +121,7 @@ uint64_t vxc_row_bytes(struct vxc_row *row)
     uint64_t bytes = class_size(row->size_class) + OVERHEAD;
 
     if (row->is_external) {
-        bytes += external_buffer_of(row)->capacity + sizeof(struct vxc_row_external) + 8;
+        bytes += external_buffer_of(row)->capacity + sizeof(struct vxc_row_external_buffer) + 8;
     }
     return bytes;
 }

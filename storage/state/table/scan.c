@@ -18,8 +18,8 @@ struct vxc_table_scan {
     enum vxc_database db;
     struct vxc_row_key prefix;
     struct vxc_row_key from;
-    bool after;                                                     /* skip a row equal to `from` */
-    struct vxc_table_view_cursor batches[1 + VXC_TABLE_FROZEN_MAX]; /* the newest first */
+    bool after; /* skip a row equal to `from` */
+    struct vxc_table_sorted_view_cursor batches[1 + VXC_TABLE_FROZEN_MAX]; /* the newest first */
     unsigned batch_count;
     struct vxc_row_key unpacked; /* the key of the last row that came from a batch */
     struct vxc_store_cursor *stored;
@@ -42,7 +42,7 @@ struct vxc_table_scan {
     struct vxc_error err; /* set by a failed step; a field, so that steps need not initialize one */
 };
 
-struct candidate {
+struct merged_row {
     struct vxc_slice key;
     struct vxc_slice body;
     bool dead;
@@ -81,30 +81,32 @@ static void key_after_prefix(struct vxc_row_key *key, struct vxc_slice prefix)
     }
 }
 
-static bool gap_contains(const struct vxc_table_gap *gap, struct vxc_slice key)
+static bool empty_range_contains(const struct vxc_table_empty_range *gap, struct vxc_slice key)
 {
     return vxc_slice_compare(vxc_row_key_slice(&gap->low), key) <= 0 &&
            vxc_slice_compare(key, vxc_row_key_slice(&gap->high)) < 0;
 }
 
-static struct vxc_table_gap *find_gap(struct vxc_table_gaps *gaps, struct vxc_slice key)
+static struct vxc_table_empty_range *find_empty_range(struct vxc_table_empty_ranges *gaps,
+                                                      struct vxc_slice key)
 {
     for (unsigned i = 0; i < gaps->count; i++) {
-        if (gap_contains(&gaps->gaps[i], key)) {
+        if (empty_range_contains(&gaps->gaps[i], key)) {
             return &gaps->gaps[i];
         }
     }
     return NULL;
 }
 
-void vxc_table_gaps_truncate(struct vxc_table *table, enum vxc_database db, struct vxc_slice key)
+void vxc_table_truncate_empty_ranges(struct vxc_table *table, enum vxc_database db,
+                                     struct vxc_slice key)
 {
-    struct vxc_table_gaps *gaps = &table->gaps[db];
+    struct vxc_table_empty_ranges *gaps = &table->gaps[db];
 
     for (unsigned i = 0; i < gaps->count; i++) {
-        struct vxc_table_gap *gap = &gaps->gaps[i];
+        struct vxc_table_empty_range *gap = &gaps->gaps[i];
 
-        if (!gap_contains(gap, key)) {
+        if (!empty_range_contains(gap, key)) {
             continue;
         }
         copy_key(&gap->high, key);
@@ -115,11 +117,11 @@ void vxc_table_gaps_truncate(struct vxc_table *table, enum vxc_database db, stru
     }
 }
 
-static void remember_gap(struct vxc_table *table, enum vxc_database db,
-                         const struct vxc_row_key *low, struct vxc_slice high)
+static void remember_empty_range(struct vxc_table *table, enum vxc_database db,
+                                 const struct vxc_row_key *low, struct vxc_slice high)
 {
-    struct vxc_table_gaps *gaps = &table->gaps[db];
-    struct vxc_table_gap *gap;
+    struct vxc_table_empty_ranges *gaps = &table->gaps[db];
+    struct vxc_table_empty_range *gap;
 
     if (vxc_slice_compare(vxc_row_key_slice(low), high) >= 0) {
         return;
@@ -130,7 +132,7 @@ static void remember_gap(struct vxc_table *table, enum vxc_database db,
             return; /* remembering empty ranges is only an optimization */
         }
     }
-    gap = find_gap(gaps, vxc_row_key_slice(low));
+    gap = find_empty_range(gaps, vxc_row_key_slice(low));
     if (gap == NULL && gaps->count < VXC_TABLE_GAPS) {
         gap = &gaps->gaps[gaps->count++];
         copy_key(&gap->low, vxc_row_key_slice(low));
@@ -146,16 +148,16 @@ static void remember_gap(struct vxc_table *table, enum vxc_database db,
 /* Called when the scan reaches a live row or the end, `dead_rows` tombstones after scan->low. Scans
  * over whole objects remember no empty ranges, because a later put of a header can revive their
  * rows. */
-static void note_gap(struct vxc_table_scan *scan, size_t dead_rows, struct vxc_slice high)
+static void finish_empty_range(struct vxc_table_scan *scan, size_t dead_rows, struct vxc_slice high)
 {
     if (scan->low_known && !scan->whole_objects &&
         dead_rows >= (scan->low_from_gap ? 1 : VXC_TABLE_GAP_ROWS)) {
-        remember_gap(scan->table, scan->db, &scan->low, high);
+        remember_empty_range(scan->table, scan->db, &scan->low, high);
     }
 }
 
 /* The range after a live key begins with that key and a zero byte. */
-static void begin_range_after(struct vxc_table_scan *scan, struct vxc_slice key)
+static void begin_empty_range_after(struct vxc_table_scan *scan, struct vxc_slice key)
 {
     scan->low_from_gap = false;
     scan->low_known = key.size < VXC_ROW_KEY_SIZE_MAX;
@@ -167,14 +169,14 @@ static void begin_range_after(struct vxc_table_scan *scan, struct vxc_slice key)
 
 /* Moves the start of the scan past a remembered empty range that contains it. Returns false if
  * nothing is left. */
-static bool skip_known_gap(struct vxc_table_scan *scan)
+static bool skip_known_empty_range(struct vxc_table_scan *scan)
 {
     struct vxc_slice from = vxc_row_key_slice(&scan->from);
-    const struct vxc_table_gap *gap = find_gap(&scan->table->gaps[scan->db], from);
+    const struct vxc_table_empty_range *gap = find_empty_range(&scan->table->gaps[scan->db], from);
 
     if (gap == NULL) {
         if (scan->after) {
-            begin_range_after(scan, from);
+            begin_empty_range_after(scan, from);
         } else {
             scan->low = scan->from;
             scan->low_known = true;
@@ -192,7 +194,7 @@ static bool skip_known_gap(struct vxc_table_scan *scan)
 
 /* ---- opening and closing ---- */
 
-static struct vxc_table_scan *take_scan(struct vxc_table *table)
+static struct vxc_table_scan *reuse_or_allocate_scan(struct vxc_table *table)
 {
     struct vxc_table_scan *scan = table->idle_scans;
 
@@ -207,7 +209,7 @@ static struct vxc_table_scan *take_scan(struct vxc_table *table)
     return scan;
 }
 
-static void open_sources(struct vxc_table_scan *scan)
+static void open_batch_and_store_cursors(struct vxc_table_scan *scan)
 {
     struct vxc_table *table = scan->table;
     struct vxc_slice prefix = vxc_row_key_slice(&scan->prefix);
@@ -219,10 +221,11 @@ static void open_sources(struct vxc_table_scan *scan)
     for (unsigned i = 0; i < scan->batch_count; i++) {
         struct vxc_batch *batch = i == 0 ? table->dirty : table->frozen[table->frozen_count - i];
 
-        table->work += vxc_table_view_seek(&batch->views[scan->db], bound, &scan->batches[i]);
+        table->work +=
+            vxc_table_sorted_view_seek(&batch->views[scan->db], bound, &scan->batches[i]);
     }
     scan->stored_page = 0;
-    vxc_table_measure_stall(table, false);
+    vxc_table_measure_disk_wait(table, false);
     if (vxc_store_cursor_open(table->store, scan->db, prefix, from, &scan->stored, &scan->err) !=
         0) {
         vxc_table_latch_error(table, &scan->err);
@@ -235,7 +238,7 @@ struct vxc_table_scan *vxc_table_scan_open(struct vxc_table *table, enum vxc_dat
                                            struct vxc_slice prefix, struct vxc_slice from,
                                            bool after)
 {
-    struct vxc_table_scan *scan = take_scan(table);
+    struct vxc_table_scan *scan = reuse_or_allocate_scan(table);
 
     scan->table = table;
     scan->db = db;
@@ -251,8 +254,8 @@ struct vxc_table_scan *vxc_table_scan_open(struct vxc_table *table, enum vxc_dat
     table->open_scans++;
     table->work += OPEN_WORK;
     scan->low_known = false;
-    if (begins_with_prefix(scan, vxc_row_key_slice(&scan->from)) && skip_known_gap(scan)) {
-        open_sources(scan);
+    if (begins_with_prefix(scan, vxc_row_key_slice(&scan->from)) && skip_known_empty_range(scan)) {
+        open_batch_and_store_cursors(scan);
     } else {
         scan->stored_ended = true;
     }
@@ -276,7 +279,7 @@ void vxc_table_scans_free(struct vxc_table *table)
 
         table->idle_scans = scan->next_idle;
         for (unsigned i = 0; i <= VXC_TABLE_FROZEN_MAX; i++) {
-            vxc_table_view_cursor_deinit(&scan->batches[i]);
+            vxc_table_sorted_view_cursor_deinit(&scan->batches[i]);
         }
         vxc_buffer_free(&scan->header_copy);
         vxc_free(scan);
@@ -288,7 +291,7 @@ void vxc_table_scans_free(struct vxc_table *table)
 
 /* ---- the merge ---- */
 
-static void load_stored(struct vxc_table_scan *scan)
+static void read_next_stored_row(struct vxc_table_scan *scan)
 {
     int rv;
 
@@ -303,7 +306,7 @@ static void load_stored(struct vxc_table_scan *scan)
                 : ((uintptr_t)scan->stored_body.data + scan->stored_body.size - 1) / PAGE_SIZE_MIN;
 
     if (page == 0 || page != scan->stored_page) {
-        vxc_table_measure_stall(scan->table, true);
+        vxc_table_measure_disk_wait(scan->table, true);
     }
     scan->stored_page = page;
     scan->stored_loaded = rv == 0;
@@ -315,7 +318,7 @@ static void load_stored(struct vxc_table_scan *scan)
 
 /* The newest row with the least key in the batches, or NULL. *holders gets a bit for each batch
  * that has this key. */
-static struct vxc_row *least_in_batches(const struct vxc_table_scan *scan, unsigned *holders)
+static struct vxc_row *smallest_row_in_batches(const struct vxc_table_scan *scan, unsigned *holders)
 {
     struct vxc_row *least = NULL;
 
@@ -340,10 +343,10 @@ static struct vxc_row *least_in_batches(const struct vxc_table_scan *scan, unsig
 
 /* Consumes the smallest key from all sources that have it, and returns the newest version. False at
  * the end. */
-static bool take_next(struct vxc_table_scan *scan, struct candidate *out)
+static bool take_next_merged_row(struct vxc_table_scan *scan, struct merged_row *out)
 {
     unsigned holders;
-    struct vxc_row *newest = least_in_batches(scan, &holders);
+    struct vxc_row *newest = smallest_row_in_batches(scan, &holders);
     struct vxc_slice key = {NULL, 0};
     int order;
 
@@ -351,7 +354,7 @@ static bool take_next(struct vxc_table_scan *scan, struct candidate *out)
         key = vxc_key_unpack(vxc_row_key_of(newest), &scan->unpacked);
         newest = begins_with_prefix(scan, key) ? newest : NULL;
     }
-    load_stored(scan);
+    read_next_stored_row(scan);
     if (newest == NULL && !scan->stored_loaded) {
         return false;
     }
@@ -359,14 +362,14 @@ static bool take_next(struct vxc_table_scan *scan, struct candidate *out)
             : !scan->stored_loaded ? -1
                                    : vxc_slice_compare(key, scan->stored_key);
     if (order > 0) {
-        *out = (struct candidate){scan->stored_key, scan->stored_body, false, true};
+        *out = (struct merged_row){scan->stored_key, scan->stored_body, false, true};
         scan->stored_loaded = false;
         return true;
     }
-    *out = (struct candidate){key, vxc_row_value_of(newest), newest->deleted != 0, false};
+    *out = (struct merged_row){key, vxc_row_value_of(newest), newest->deleted != 0, false};
     for (unsigned i = 0; i < scan->batch_count; i++) {
         if ((holders & 1u << i) != 0) {
-            vxc_table_view_step(&scan->batches[i]);
+            vxc_table_sorted_view_step(&scan->batches[i]);
         }
     }
     if (order == 0) {
@@ -377,7 +380,8 @@ static bool take_next(struct vxc_table_scan *scan, struct candidate *out)
 
 /* ---- scans over whole objects ---- */
 
-static void note_header(struct vxc_table_scan *scan, uint64_t id, bool live, struct vxc_slice body)
+static void remember_object_header(struct vxc_table_scan *scan, uint64_t id, bool live,
+                                   struct vxc_slice body)
 {
     scan->header_known = true;
     scan->header_id = id;
@@ -388,7 +392,7 @@ static void note_header(struct vxc_table_scan *scan, uint64_t id, bool live, str
 }
 
 /* Whether the row is an element of an old generation or of a deleted object. */
-static bool is_stale_element(struct vxc_table_scan *scan, const struct candidate *row)
+static bool is_stale_element(struct vxc_table_scan *scan, const struct merged_row *row)
 {
     uint64_t id;
 
@@ -397,7 +401,7 @@ static bool is_stale_element(struct vxc_table_scan *scan, const struct candidate
     }
     id = vxc_load_be64(row->key.data);
     if (row->key.size == VXC_ROW_OBJECT_ID_SIZE) {
-        note_header(scan, id, !row->dead, row->body);
+        remember_object_header(scan, id, !row->dead, row->body);
         return false;
     }
     if (!scan->header_known || scan->header_id != id) {
@@ -405,7 +409,7 @@ static bool is_stale_element(struct vxc_table_scan *scan, const struct candidate
         int rv = vxc_table_get(scan->table, scan->db,
                                vxc_slice(row->key.data, VXC_ROW_OBJECT_ID_SIZE), &body);
 
-        note_header(scan, id, rv == 0, body);
+        remember_object_header(scan, id, rv == 0, body);
     }
     return !scan->header_live || row->key.size < VXC_ROW_ELEMENT_KEY_MIN ||
            vxc_load_be64(row->key.data + VXC_ROW_OBJECT_ID_SIZE) != scan->header_generation;
@@ -418,14 +422,14 @@ static void skip_generation(struct vxc_table_scan *scan, struct vxc_slice key)
         key_after_prefix(&scan->from, vxc_slice(key.data, VXC_ROW_ELEMENT_KEY_MIN));
         scan->after = scan->stored_loaded = scan->stored_ended = false;
         vxc_store_cursor_close(scan->stored);
-        open_sources(scan);
+        open_batch_and_store_cursors(scan);
     }
 }
 
 /* ---- iteration ---- */
 
 /* Zeroes the digest slot of a header from the store. In memory it is always zero. */
-static struct vxc_slice without_digest(struct vxc_table_scan *scan, const struct candidate *row)
+static struct vxc_slice without_digest(struct vxc_table_scan *scan, const struct merged_row *row)
 {
     if (!row->from_store || !vxc_row_is_header(scan->db, row->key)) {
         return row->body;
@@ -441,10 +445,10 @@ static struct vxc_slice without_digest(struct vxc_table_scan *scan, const struct
 
 bool vxc_table_scan_next(struct vxc_table_scan *scan, struct vxc_slice *key, struct vxc_slice *body)
 {
-    struct candidate row;
+    struct merged_row row;
     size_t dead_rows = 0;
 
-    while (take_next(scan, &row)) {
+    while (take_next_merged_row(scan, &row)) {
         scan->table->work++;
         if (scan->after && vxc_slice_equal(row.key, vxc_row_key_slice(&scan->from))) {
             continue;
@@ -457,8 +461,8 @@ bool vxc_table_scan_next(struct vxc_table_scan *scan, struct vxc_slice *key, str
             dead_rows++;
             continue;
         }
-        note_gap(scan, dead_rows, row.key);
-        begin_range_after(scan, row.key);
+        finish_empty_range(scan, dead_rows, row.key);
+        begin_empty_range_after(scan, row.key);
         *key = row.key;
         *body = without_digest(scan, &row);
         scan->table->work += body->size / VXC_WORK_UNIT_BYTES;
@@ -468,7 +472,7 @@ bool vxc_table_scan_next(struct vxc_table_scan *scan, struct vxc_slice *key, str
         struct vxc_row_key end;
 
         key_after_prefix(&end, vxc_row_key_slice(&scan->prefix));
-        note_gap(scan, dead_rows, vxc_row_key_slice(&end));
+        finish_empty_range(scan, dead_rows, vxc_row_key_slice(&end));
     }
     return false;
 }

@@ -7,7 +7,7 @@
 /* No disk read is faster than this, so a shorter access needs no check for page faults. */
 enum { STALL_US_MIN = 20 };
 
-uint64_t vxc_stall_faults(void)
+uint64_t vxc_stall_major_fault_count(void)
 {
     struct rusage usage = {0};
 
@@ -15,7 +15,7 @@ uint64_t vxc_stall_faults(void)
 }
 
 /* The clock alone would mistake preemption or a large value for a stall. */
-static uint64_t lap_us(struct vxc_stall_meter *meter, bool after)
+static uint64_t measure_disk_wait_us(struct vxc_stall_meter *meter, bool after)
 {
     const uint64_t now_us = vxc_clock_now_us();
     const uint64_t took_us = now_us - meter->lap_start_us;
@@ -25,11 +25,12 @@ static uint64_t lap_us(struct vxc_stall_meter *meter, bool after)
     if (!after || took_us < STALL_US_MIN) {
         return 0;
     }
-    meter->faults = vxc_stall_faults();
+    meter->faults = vxc_stall_major_fault_count();
     return meter->faults != faults ? took_us : 0;
 }
 
-struct vxc_stall_meter vxc_stall_meter_system(void)
+struct vxc_stall_meter vxc_stall_meter_from_page_faults(void)
 {
-    return (struct vxc_stall_meter){.lap_us = lap_us, .faults = vxc_stall_faults()};
+    return (struct vxc_stall_meter){.lap_us = measure_disk_wait_us,
+                                    .faults = vxc_stall_major_fault_count()};
 }

@@ -19,7 +19,7 @@ struct vxc_stall_meter {
 };
 
 /* Returns the major page faults of the calling thread. */
-uint64_t vxc_stall_faults(void);
-struct vxc_stall_meter vxc_stall_meter_system(void);
+uint64_t vxc_stall_major_fault_count(void);
+struct vxc_stall_meter vxc_stall_meter_from_page_faults(void);
 
 #endif

@@ -33,7 +33,7 @@ int vxc_table_create(struct vxc_store *store, uint64_t clean_bytes_max, struct v
 }
 
 /* Frees a batch and its detached rows; the other rows are freed with the index. */
-static void free_detached(struct vxc_batch *batch, size_t from)
+static void free_batch_and_detached_rows(struct vxc_batch *batch, size_t from)
 {
     for (size_t i = from; batch != NULL && i < batch->count; i++) {
         struct vxc_row *row = batch->rows[i];
@@ -52,17 +52,17 @@ void vxc_table_free(struct vxc_table *table)
     }
     vxc_check(table->open_scans == 0);
     if (table->frozen_count > 0) {
-        vxc_store_abandon(table->store); /* the storage thread reads the frozen rows */
+        vxc_store_abandon_commit(table->store); /* the storage thread reads the frozen rows */
     }
     while (table->committed != NULL) { /* oldest first, see clean_up_row() */
         struct vxc_batch *next = table->committed->next;
 
-        free_detached(table->committed, table->cleanup_position);
+        free_batch_and_detached_rows(table->committed, table->cleanup_position);
         table->committed = next;
         table->cleanup_position = 0;
     }
     for (unsigned i = 0; i < table->frozen_count; i++) {
-        free_detached(table->frozen[i], 0);
+        free_batch_and_detached_rows(table->frozen[i], 0);
     }
     vxc_batch_free(table->dirty);
     vxc_index_deinit(&table->index);
@@ -97,7 +97,7 @@ static uint32_t next_epoch(uint32_t epoch)
 static bool is_frozen(const struct vxc_table *table, const struct vxc_row *row)
 {
     return table->frozen_count > 0 && row->epoch != 0 &&
-           vxc_batch_distance(table->frozen[0], row->epoch) < table->frozen_count;
+           vxc_batch_epochs_until(table->frozen[0], row->epoch) < table->frozen_count;
 }
 
 /* Whether a committed value is too large to keep: a small cache needs that memory for the next
@@ -162,8 +162,8 @@ static void clear_digest(enum vxc_database db, struct vxc_slice key, uint8_t *bo
     }
 }
 
-static struct vxc_row *copy_stored(struct vxc_slice packed, struct vxc_slice key,
-                                   struct vxc_slice stored)
+static struct vxc_row *create_row_from_stored(struct vxc_slice packed, struct vxc_slice key,
+                                              struct vxc_slice stored)
 {
     struct vxc_row *row = vxc_row_create(packed, stored.size);
 
@@ -210,7 +210,7 @@ static void preload_database(struct vxc_table *table, enum vxc_database db)
             cache_row(table, *slot, hashes[count % PREFETCH_DISTANCE]);
         }
         vxc_index_prefetch_bucket(&table->index, hash);
-        *slot = copy_stored(packed, key, stored);
+        *slot = create_row_from_stored(packed, key, stored);
         hashes[count % PREFETCH_DISTANCE] = hash;
         bytes += vxc_row_bytes(*slot);
         count++;
@@ -249,9 +249,9 @@ static int load_from_store(struct vxc_table *table, struct vxc_slice packed, str
     err.text[0] = '\0';
     table->misses_total++;
     table->work += MISS_WORK;
-    vxc_table_measure_stall(table, false);
+    vxc_table_measure_disk_wait(table, false);
     rv = vxc_store_get(table->store, vxc_packed_database(packed), key, &stored, &err);
-    vxc_table_measure_stall(table, true);
+    vxc_table_measure_disk_wait(table, true);
     if (rv != 0) {
         if (rv != VXC_ENOTFOUND) {
             vxc_table_latch_error(table, &err);
@@ -263,7 +263,7 @@ static int load_from_store(struct vxc_table *table, struct vxc_slice packed, str
         *body = stored;
         return 0;
     }
-    row = copy_stored(packed, key, stored);
+    row = create_row_from_stored(packed, key, stored);
     cache_row(table, row, hash);
     row->flags |= VXC_ROW_REFERENCED;
     table->cached_in_turn_bytes += vxc_row_bytes(row);
@@ -271,33 +271,34 @@ static int load_from_store(struct vxc_table *table, struct vxc_slice packed, str
     return 0;
 }
 
-static void prefetch_oldest(struct vxc_table *table)
+static void prefetch_row_of_oldest_key(struct vxc_table *table)
 {
-    vxc_index_prefetch_row(&table->index,
-                           table->expected[table->expected_begin++ % VXC_TABLE_EXPECTED_MAX]);
+    vxc_index_prefetch_row(
+        &table->index, table->upcoming_hashes[table->upcoming_begin++ % VXC_TABLE_UPCOMING_MAX]);
 }
 
 /* A key's bucket is prefetched one call after its shard descriptor, which is usually not in the
  * first-level cache. */
-static void prefetch_newest(struct vxc_table *table)
+static void prefetch_bucket_of_newest_key(struct vxc_table *table)
 {
-    if (table->expects_more) {
+    if (table->last_call_was_prefetch) {
         vxc_index_prefetch_bucket(
-            &table->index, table->expected[(table->expected_end - 1) % VXC_TABLE_EXPECTED_MAX]);
+            &table->index,
+            table->upcoming_hashes[(table->upcoming_end - 1) % VXC_TABLE_UPCOMING_MAX]);
     }
 }
 
-void vxc_table_expect(struct vxc_table *table, enum vxc_database db, struct vxc_slice key)
+void vxc_table_prefetch_row(struct vxc_table *table, enum vxc_database db, struct vxc_slice key)
 {
     const uint64_t hash = vxc_index_hash(&table->index, db, key);
 
     vxc_index_prefetch_shard(&table->index, hash);
-    prefetch_newest(table);
-    if (table->expected_end - table->expected_begin == VXC_TABLE_EXPECTED_MAX) {
-        prefetch_oldest(table);
+    prefetch_bucket_of_newest_key(table);
+    if (table->upcoming_end - table->upcoming_begin == VXC_TABLE_UPCOMING_MAX) {
+        prefetch_row_of_oldest_key(table);
     }
-    table->expected[table->expected_end++ % VXC_TABLE_EXPECTED_MAX] = hash;
-    table->expects_more = true;
+    table->upcoming_hashes[table->upcoming_end++ % VXC_TABLE_UPCOMING_MAX] = hash;
+    table->last_call_was_prefetch = true;
 }
 
 int vxc_table_get(struct vxc_table *table, enum vxc_database db, struct vxc_slice key,
@@ -308,12 +309,12 @@ int vxc_table_get(struct vxc_table *table, enum vxc_database db, struct vxc_slic
     const uint64_t hash = vxc_index_hash(&table->index, db, key);
     struct vxc_row *row;
 
-    if (!table->expects_more && table->expected_begin != table->expected_end) {
+    if (!table->last_call_was_prefetch && table->upcoming_begin != table->upcoming_end) {
         /* no more prefetch calls follow, so each get prefetches one of the remaining rows */
-        prefetch_oldest(table);
+        prefetch_row_of_oldest_key(table);
     }
-    prefetch_newest(table);
-    table->expects_more = false;
+    prefetch_bucket_of_newest_key(table);
+    table->last_call_was_prefetch = false;
     row = vxc_index_find(&table->index, packed, hash);
     if (row == NULL) {
         return load_from_store(table, packed, key, hash, body);
@@ -380,7 +381,7 @@ static void fill_body(struct vxc_row *row, struct vxc_slice head, struct vxc_sli
     row->value_size = (uint32_t)(head.size + tail.size);
 }
 
-static void check_header(enum vxc_database db, struct vxc_slice key, struct vxc_row *row)
+static void assert_header_is_valid(enum vxc_database db, struct vxc_slice key, struct vxc_row *row)
 {
     if (vxc_row_is_header(db, key)) {
         struct vxc_slice body = vxc_row_value_of(row);
@@ -394,7 +395,8 @@ static void check_header(enum vxc_database db, struct vxc_slice key, struct vxc_
  * until the caller frees *to_free and *old_buffer. */
 static struct vxc_row *row_for_write(struct vxc_table *table, struct vxc_row *row,
                                      struct vxc_slice packed, uint64_t hash, size_t size,
-                                     struct vxc_row **to_free, struct vxc_row_external **old_buffer)
+                                     struct vxc_row **to_free,
+                                     struct vxc_row_external_buffer **old_buffer)
 {
     struct vxc_row *fresh;
 
@@ -429,7 +431,7 @@ void vxc_table_put(struct vxc_table *table, enum vxc_database db, struct vxc_sli
     VXC_UNINITIALIZED struct vxc_packed_key buffer;
     const struct vxc_slice packed = vxc_key_pack(db, key, &buffer);
     const uint64_t hash = vxc_index_hash(&table->index, db, key);
-    struct vxc_row_external *old_buffer = NULL;
+    struct vxc_row_external_buffer *old_buffer = NULL;
     struct vxc_row *to_free = NULL;
     struct vxc_row *row;
 
@@ -437,13 +439,13 @@ void vxc_table_put(struct vxc_table *table, enum vxc_database db, struct vxc_sli
     clean_up_committed(table, CLEANUP_ROWS_PER_CHANGE);
     row = vxc_index_find(&table->index, packed, hash);
     if (row == NULL || row->deleted) {
-        vxc_table_gaps_truncate(table, db, key);
+        vxc_table_truncate_empty_ranges(table, db, key);
     }
     row = row_for_write(table, row, packed, hash, head.size + tail.size, &to_free, &old_buffer);
     fill_body(row, head, tail);
     row->deleted = 0;
     row->flags |= VXC_ROW_REFERENCED;
-    check_header(db, key, row);
+    assert_header_is_valid(db, key, row);
     vxc_free(old_buffer);
     if (to_free != NULL) {
         vxc_row_free(to_free);
@@ -455,7 +457,7 @@ void vxc_table_del(struct vxc_table *table, enum vxc_database db, struct vxc_sli
     VXC_UNINITIALIZED struct vxc_packed_key buffer;
     const struct vxc_slice packed = vxc_key_pack(db, key, &buffer);
     const uint64_t hash = vxc_index_hash(&table->index, db, key);
-    struct vxc_row_external *old_buffer = NULL;
+    struct vxc_row_external_buffer *old_buffer = NULL;
     struct vxc_row *to_free = NULL;
     struct vxc_row *row;
 
@@ -483,7 +485,7 @@ static void sort_changes(void *data)
     struct vxc_batch *batch = data;
 
     batch->sorted = vxc_malloc((batch->count + 1) * sizeof(struct vxc_row *));
-    vxc_need_memory(batch->sorted != NULL, "a commit");
+    vxc_exit_unless_allocated(batch->sorted != NULL, "a commit");
     for (size_t i = 0; i < batch->count; i++) {
         batch->sorted[i] = batch->rows[i];
     }
@@ -514,7 +516,7 @@ static bool same_meta(const struct vxc_store_meta *a, const struct vxc_store_met
            vxc_slice_equal(a->configuration, b->configuration);
 }
 
-static void commit_oldest(struct vxc_table *table)
+static void commit_oldest_frozen_batch(struct vxc_table *table)
 {
     struct vxc_batch *batch = table->frozen[0];
     const struct vxc_store_changes changes = {batch->count, batch, sort_changes, get_change};
@@ -544,7 +546,7 @@ void vxc_table_freeze(struct vxc_table *table, const struct vxc_store_meta *meta
     table->frozen[table->frozen_count++] = batch;
     table->dirty = vxc_batch_create(next_epoch(batch->epoch));
     if (table->frozen_count == 1) {
-        commit_oldest(table);
+        commit_oldest_frozen_batch(table);
     }
 }
 
@@ -577,14 +579,14 @@ void vxc_table_finish_commit(struct vxc_table *table)
         table->frozen[i] = table->frozen[i + 1];
     }
     if (table->frozen_count > 0) {
-        commit_oldest(table);
+        commit_oldest_frozen_batch(table);
     }
 }
 
 bool vxc_table_unfreeze(struct vxc_table *table)
 {
     vxc_check(table->open_scans == 0);
-    if (table->frozen_count == 0 || !vxc_store_withdraw(table->store)) {
+    if (table->frozen_count == 0 || !vxc_store_withdraw_failed_commit(table->store)) {
         return false;
     }
     clean_up_committed(table, SIZE_MAX); /* a committed batch may list rows that are freed here */
@@ -644,7 +646,7 @@ static void evict(struct vxc_table *table)
         budget *= EVICT_URGENT_FACTOR;
     }
     for (size_t steps = 0; vxc_table_is_evicting(table) && steps < budget;) {
-        steps += 1 + 2 * vxc_index_sweep(&table->index, should_evict, table);
+        steps += 1 + 2 * vxc_index_evict_from_next_bucket(&table->index, should_evict, table);
     }
 }
 
@@ -659,17 +661,17 @@ void vxc_table_end_turn(struct vxc_table *table)
 
 /* ---- inspection ---- */
 
-uint64_t vxc_table_work(const struct vxc_table *table)
+uint64_t vxc_table_work_units_done(const struct vxc_table *table)
 {
     return table->work;
 }
 
-void vxc_table_set_meter(struct vxc_table *table, struct vxc_stall_meter meter)
+void vxc_table_set_stall_meter(struct vxc_table *table, struct vxc_stall_meter meter)
 {
     table->meter = meter;
 }
 
-bool vxc_table_has_meter(const struct vxc_table *table)
+bool vxc_table_has_stall_meter(const struct vxc_table *table)
 {
     return table->meter.lap_us != NULL;
 }

@@ -39,10 +39,10 @@ void vxc_table_preload(struct vxc_table *table, uint64_t rows);
 int vxc_table_get(struct vxc_table *table, enum vxc_database db, struct vxc_slice key,
                   struct vxc_slice *body);
 
-/* vxc_table_expect() prefetches a row into the CPU cache, because lookups in a large table mostly
- * wait for memory. Call it about this many keys ahead of the get or put. */
-#define VXC_TABLE_EXPECT_AHEAD 16u
-void vxc_table_expect(struct vxc_table *table, enum vxc_database db, struct vxc_slice key);
+/* vxc_table_prefetch_row() prefetches a row into the CPU cache, because lookups in a large table
+ * mostly wait for memory. Call it about this many keys ahead of the get or put. */
+#define VXC_TABLE_PREFETCH_AHEAD 16u
+void vxc_table_prefetch_row(struct vxc_table *table, enum vxc_database db, struct vxc_slice key);
 
 /* Copies the key and the body. The body is `head` (encoded by the caller) followed by `tail` (the
  * user's value), so that a large value is copied only once. */
@@ -75,12 +75,13 @@ void vxc_table_freeze(struct vxc_table *table, const struct vxc_store_meta *meta
 bool vxc_table_has_frozen_batch(const struct vxc_table *table);
 unsigned vxc_table_frozen_batches(const struct vxc_table *table);
 
-/* Call when vxc_store_collect() has returned true. The commit's rows become clean, and the next
- * queued commit starts. */
+/* Call when vxc_store_collect_finished_commit() has returned true. The commit's rows become clean,
+ * and the next queued commit starts. */
 void vxc_table_finish_commit(struct vxc_table *table);
 
-/* Makes all frozen rows dirty again if their commit can be withdrawn (vxc_store_withdraw). The next
- * commit then omits the rows that were deleted or cleared since. */
+/* Makes all frozen rows dirty again if their commit can be withdrawn
+ * (vxc_store_withdraw_failed_commit). The next commit then omits the rows that were deleted or
+ * cleared since. */
 bool vxc_table_unfreeze(struct vxc_table *table);
 
 /* Call at the end of a turn. Ends the store's reads, and evicts clean rows above the limit. */
@@ -98,11 +99,11 @@ enum {
     VXC_WORK_UNIT_BYTES = 512,   /* copying this many bytes counts as one more unit */
     VXC_WORK_PER_STALLED_US = 2, /* a row operation takes about 0.5 us */
 };
-uint64_t vxc_table_work(const struct vxc_table *table);
+uint64_t vxc_table_work_units_done(const struct vxc_table *table);
 
 /* Without a meter, the table records no stalls. */
-void vxc_table_set_meter(struct vxc_table *table, struct vxc_stall_meter meter);
-bool vxc_table_has_meter(const struct vxc_table *table);
+void vxc_table_set_stall_meter(struct vxc_table *table, struct vxc_stall_meter meter);
+bool vxc_table_has_stall_meter(const struct vxc_table *table);
 uint64_t vxc_table_stalled_us(const struct vxc_table *table);
 
 struct vxc_table_stats {
@@ -117,7 +118,8 @@ void vxc_table_stats(const struct vxc_table *table, struct vxc_table_stats *stat
 
 /* ---- invariants (invariant.c): these change nothing and never read the store ---- */
 
-/* Aborts unless the table is consistent. No scan may be open. `step` is for vxc_scan_is_due(). */
+/* Aborts unless the table is consistent. No scan may be open. `step` is for
+ * vxc_invariant_scan_is_due(). */
 void vxc_table_invariant(const struct vxc_table *table, uint64_t step);
 
 /* Like get, but returns VXC_EUNKNOWN for a row that is not in memory. */

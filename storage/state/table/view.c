@@ -17,14 +17,14 @@ enum {
     HEIGHT_BITS = 2          /* each level has a quarter of the nodes of the one below */
 };
 
-struct vxc_table_view_node {
+struct vxc_table_sorted_view_node {
     struct vxc_row *row;
     uint64_t word; /* eight bytes of the key, big-endian: decides most comparisons */
-    struct vxc_table_view_node *next[];
+    struct vxc_table_sorted_view_node *next[];
 };
 
-struct vxc_table_view_chunk {
-    struct vxc_table_view_chunk *next;
+struct vxc_table_sorted_view_chunk {
+    struct vxc_table_sorted_view_chunk *next;
     size_t used;
     size_t size;
     max_align_t data[];
@@ -34,7 +34,7 @@ void vxc_rows_sort(struct vxc_row **rows, size_t count)
 {
     struct vxc_key_sort_item *items = vxc_malloc((count + 1) * sizeof *items);
 
-    vxc_need_memory(items != NULL, "modified rows");
+    vxc_exit_unless_allocated(items != NULL, "modified rows");
     for (size_t i = 0; i < count; i++) {
         if (i + PREFETCH_DISTANCE < count) {
             __builtin_prefetch(rows[i + PREFETCH_DISTANCE]);
@@ -50,9 +50,9 @@ void vxc_rows_sort(struct vxc_row **rows, size_t count)
 
 /* ---- the skip list ---- */
 
-static void *allocate(struct vxc_table_view *view, size_t size)
+static void *allocate(struct vxc_table_sorted_view *view, size_t size)
 {
-    struct vxc_table_view_chunk *chunk = view->chunks;
+    struct vxc_table_sorted_view_chunk *chunk = view->chunks;
     void *at;
 
     size = (size + 7) & ~(size_t)7;
@@ -60,7 +60,7 @@ static void *allocate(struct vxc_table_view *view, size_t size)
         size_t chunk_size = chunk == NULL ? CHUNK_SIZE_FIRST : CHUNK_SIZE;
 
         chunk = vxc_malloc(sizeof *chunk + chunk_size);
-        vxc_need_memory(chunk != NULL, "modified rows");
+        vxc_exit_unless_allocated(chunk != NULL, "modified rows");
         chunk->next = view->chunks;
         chunk->used = 0;
         chunk->size = chunk_size;
@@ -86,7 +86,8 @@ static uint64_t word_of(struct vxc_slice key)
     return word;
 }
 
-static bool node_before(const struct vxc_table_view_node *node, struct vxc_slice key, uint64_t word)
+static bool node_before(const struct vxc_table_sorted_view_node *node, struct vxc_slice key,
+                        uint64_t word)
 {
     if (node->word != word) {
         return node->word < word;
@@ -94,7 +95,7 @@ static bool node_before(const struct vxc_table_view_node *node, struct vxc_slice
     return vxc_slice_compare(vxc_row_key_of(node->row), key) < 0;
 }
 
-static unsigned random_height(struct vxc_table_view *view)
+static unsigned random_height(struct vxc_table_sorted_view *view)
 {
     unsigned height = 1;
     uint64_t x;
@@ -110,10 +111,10 @@ static unsigned random_height(struct vxc_table_view *view)
 }
 
 /* Finds, for each level, the link that follows the last node before `key`. */
-static void find_links(struct vxc_table_view *view, struct vxc_slice key, uint64_t word,
-                       struct vxc_table_view_node **links[VXC_VIEW_HEIGHT_MAX])
+static void find_links(struct vxc_table_sorted_view *view, struct vxc_slice key, uint64_t word,
+                       struct vxc_table_sorted_view_node **links[VXC_VIEW_HEIGHT_MAX])
 {
-    struct vxc_table_view_node **nexts = view->heads;
+    struct vxc_table_sorted_view_node **nexts = view->heads;
 
     for (unsigned level = VXC_VIEW_HEIGHT_MAX; level-- > 0;) {
         if (level < view->height) {
@@ -126,12 +127,12 @@ static void find_links(struct vxc_table_view *view, struct vxc_slice key, uint64
 }
 
 /* Inserts a node for `row` at `links`, and advances them past it for the next row in order. */
-static void link_node(struct vxc_table_view *view, struct vxc_row *row,
-                      struct vxc_table_view_node **links[VXC_VIEW_HEIGHT_MAX])
+static void link_node(struct vxc_table_sorted_view *view, struct vxc_row *row,
+                      struct vxc_table_sorted_view_node **links[VXC_VIEW_HEIGHT_MAX])
 {
     unsigned height = random_height(view);
-    struct vxc_table_view_node *node =
-        allocate(view, sizeof *node + height * sizeof(struct vxc_table_view_node *));
+    struct vxc_table_sorted_view_node *node =
+        allocate(view, sizeof *node + height * sizeof(struct vxc_table_sorted_view_node *));
 
     node->row = row;
     node->word = word_of(vxc_row_key_of(row));
@@ -145,9 +146,9 @@ static void link_node(struct vxc_table_view *view, struct vxc_row *row,
     }
 }
 
-static void insert_row(struct vxc_table_view *view, struct vxc_row *row)
+static void insert_row(struct vxc_table_sorted_view *view, struct vxc_row *row)
 {
-    struct vxc_table_view_node **links[VXC_VIEW_HEIGHT_MAX];
+    struct vxc_table_sorted_view_node **links[VXC_VIEW_HEIGHT_MAX];
     struct vxc_slice key = vxc_row_key_of(row);
 
     find_links(view, key, word_of(key), links);
@@ -155,9 +156,9 @@ static void insert_row(struct vxc_table_view *view, struct vxc_row *row)
 }
 
 /* Sorts the rows and inserts them. An empty skip list needs no searches. */
-static void insert_many(struct vxc_table_view *view, struct vxc_row **rows, size_t count)
+static void insert_many(struct vxc_table_sorted_view *view, struct vxc_row **rows, size_t count)
 {
-    struct vxc_table_view_node **links[VXC_VIEW_HEIGHT_MAX];
+    struct vxc_table_sorted_view_node **links[VXC_VIEW_HEIGHT_MAX];
     bool empty = view->height == 0;
 
     vxc_rows_sort(rows, count);
@@ -176,7 +177,7 @@ static void insert_many(struct vxc_table_view *view, struct vxc_row **rows, size
     }
 }
 
-static void insert_pending_rows(struct vxc_table_view *view)
+static void insert_pending_rows(struct vxc_table_sorted_view *view)
 {
     const size_t pending = view->count - view->run_rows;
 
@@ -192,7 +193,7 @@ static void insert_pending_rows(struct vxc_table_view *view)
 
 /* ---- the view ---- */
 
-size_t vxc_table_view_add(struct vxc_table_view *view, struct vxc_row *row)
+size_t vxc_table_sorted_view_add(struct vxc_table_sorted_view *view, struct vxc_row *row)
 {
     vxc_rows_append(&view->rows, &view->count, &view->capacity, row);
     if (view->count - view->run_rows < VXC_VIEW_RUN_ROWS) {
@@ -203,16 +204,16 @@ size_t vxc_table_view_add(struct vxc_table_view *view, struct vxc_row *row)
     return VXC_VIEW_RUN_ROWS;
 }
 
-void vxc_table_view_clear(struct vxc_table_view *view)
+void vxc_table_sorted_view_clear(struct vxc_table_sorted_view *view)
 {
     while (view->chunks != NULL) {
-        struct vxc_table_view_chunk *next = view->chunks->next;
+        struct vxc_table_sorted_view_chunk *next = view->chunks->next;
 
         vxc_free(view->chunks);
         view->chunks = next;
     }
     vxc_free(view->rows);
-    *view = (struct vxc_table_view){0};
+    *view = (struct vxc_table_sorted_view){0};
 }
 
 /* ---- cursors ---- */
@@ -223,7 +224,7 @@ static bool row_before(const struct vxc_row *a, const struct vxc_row *b)
 }
 
 /* Restores the order of the heap after the position at `at` has changed. */
-static void sift_down(struct vxc_table_view_cursor *cursor, size_t at)
+static void sift_down(struct vxc_table_sorted_view_cursor *cursor, size_t at)
 {
     struct vxc_row *const *rows = cursor->view->rows;
     size_t *heap = cursor->heap;
@@ -244,7 +245,8 @@ static void sift_down(struct vxc_table_view_cursor *cursor, size_t at)
 }
 
 /* Adds to the heap the first row >= `from` of the run that starts at `low`, if it has one. */
-static void seek_in_run(struct vxc_table_view_cursor *cursor, size_t low, struct vxc_slice from)
+static void seek_in_run(struct vxc_table_sorted_view_cursor *cursor, size_t low,
+                        struct vxc_slice from)
 {
     struct vxc_row *const *rows = cursor->view->rows;
     const size_t end = low + VXC_VIEW_RUN_ROWS;
@@ -263,7 +265,7 @@ static void seek_in_run(struct vxc_table_view_cursor *cursor, size_t low, struct
     }
 }
 
-static void select_smallest_row(struct vxc_table_view_cursor *cursor)
+static void select_smallest_row(struct vxc_table_sorted_view_cursor *cursor)
 {
     struct vxc_row *linked = cursor->node == NULL ? NULL : cursor->node->row;
     struct vxc_row *listed = cursor->heap_count == 0 ? NULL : cursor->view->rows[cursor->heap[0]];
@@ -272,17 +274,17 @@ static void select_smallest_row(struct vxc_table_view_cursor *cursor)
         listed == NULL || (linked != NULL && row_before(linked, listed)) ? linked : listed;
 }
 
-size_t vxc_table_view_seek(struct vxc_table_view *view, struct vxc_slice from,
-                           struct vxc_table_view_cursor *cursor)
+size_t vxc_table_sorted_view_seek(struct vxc_table_sorted_view *view, struct vxc_slice from,
+                                  struct vxc_table_sorted_view_cursor *cursor)
 {
     const size_t runs = view->run_rows / VXC_VIEW_RUN_ROWS;
-    struct vxc_table_view_node **links[VXC_VIEW_HEIGHT_MAX];
+    struct vxc_table_sorted_view_node **links[VXC_VIEW_HEIGHT_MAX];
 
     insert_pending_rows(view);
     find_links(view, from, word_of(from), links);
     if (runs > cursor->heap_capacity) {
         cursor->heap = vxc_realloc(cursor->heap, runs * sizeof *cursor->heap);
-        vxc_need_memory(cursor->heap != NULL, "a scan");
+        vxc_exit_unless_allocated(cursor->heap != NULL, "a scan");
         cursor->heap_capacity = runs;
     }
     cursor->view = view;
@@ -298,7 +300,7 @@ size_t vxc_table_view_seek(struct vxc_table_view *view, struct vxc_slice from,
     return runs;
 }
 
-void vxc_table_view_step(struct vxc_table_view_cursor *cursor)
+void vxc_table_sorted_view_step(struct vxc_table_sorted_view_cursor *cursor)
 {
     if (cursor->node != NULL && cursor->node->row == cursor->row) {
         cursor->node = cursor->node->next[0];
@@ -311,7 +313,7 @@ void vxc_table_view_step(struct vxc_table_view_cursor *cursor)
     select_smallest_row(cursor);
 }
 
-void vxc_table_view_cursor_deinit(struct vxc_table_view_cursor *cursor)
+void vxc_table_sorted_view_cursor_deinit(struct vxc_table_sorted_view_cursor *cursor)
 {
     vxc_free(cursor->heap);
 }

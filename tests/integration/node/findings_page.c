@@ -60,13 +60,13 @@ static json_t *render(char **texts, size_t count)
         struct vxc_buffer report = {0};
         char why[CHECK_WHY_SIZE];
 
-        d.nodes[d.node_count++] = (struct vxc_observation){.id = i + 1, .address = "host:7400"};
+        d.nodes[d.node_count++] = (struct vxc_polled_node){.id = i + 1, .address = "host:7400"};
         if (strcmp(texts[i], "-") != 0) {
             vxc_status_parse(text, &statuses[i]);
             d.nodes[i].status = &statuses[i];
             vxc_buffer_format(&report, "{\"checks\":[");
-            (void)vxc_checks_ready(text, VXC_READINESS_JSON, (struct check_selection){0}, &report,
-                                   why);
+            (void)vxc_checks_evaluate_readiness(text, VXC_READINESS_JSON,
+                                                (struct check_selection){0}, &report, why);
             vxc_buffer_format(&report, "]}");
             (void)json_array_append_new(
                 readiness, json_loadb((const char *)report.data, report.size, 0, NULL));
@@ -75,7 +75,7 @@ static json_t *render(char **texts, size_t count)
     }
     d.now_ms = (int64_t)time(NULL) * 1000;
     vxc_diagnose(&d);
-    page_add_diagnosis(data, &d);
+    web_ui_add_diagnosis(data, &d);
     (void)json_object_set_new(data, "readiness", readiness);
     return data;
 }

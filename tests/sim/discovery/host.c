@@ -84,17 +84,17 @@ struct enrollment_call {
 static void enroll(struct node *node, void *data)
 {
     struct enrollment_call *call = data;
-    const struct vxc_enrollment enrollment = {.replica = node->replica,
-                                              .fsm = node->fsm,
-                                              .node_id = node->member_id,
-                                              .expect = node->world->discovery->expect,
-                                              .silence_ms = SILENCE_MS,
-                                              .data = call->host,
-                                              .address_of = address_of};
+    const struct vxc_enrollment_context enrollment = {.replica = node->replica,
+                                                      .fsm = node->fsm,
+                                                      .node_id = node->member_id,
+                                                      .expect = node->world->discovery->expect,
+                                                      .silence_ms = SILENCE_MS,
+                                                      .data = call->host,
+                                                      .address_of = address_of};
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
     const uint32_t count = vxc_replica_members(node->replica, members);
 
-    vxc_enroll(&enrollment, &call->exchange->request, &call->exchange->response);
+    vxc_enroll_discovered_node(&enrollment, &call->exchange->request, &call->exchange->response);
     call->has_added = vxc_replica_members(node->replica, members) > count;
 }
 
@@ -125,7 +125,7 @@ static bool respond_as_member(struct host *host, struct exchange *x)
     return host_survives_step(host);
 }
 
-/* As vxc_cluster_record_members(): the primary records itself and the members that are
+/* As vxc_cluster_update_member_table(): the primary records itself and the members that are
  * connected. */
 static void announce(struct node *node, void *data)
 {
@@ -191,7 +191,7 @@ static void note_referral(struct host *host)
 {
     host->referral[0] = '\0';
     for (size_t i = 0; i < host->count; i++) {
-        const struct vxc_discovery_answer *a = &host->answers[i];
+        const struct vxc_discovery_query_result *a = &host->answers[i];
 
         if (a->error.code == 0 && a->response.primary[0] != '\0') {
             memcpy(host->referral, a->response.primary, sizeof host->referral);
@@ -262,7 +262,7 @@ static void on_response(struct world *world, void *subject, uint64_t number)
 
     (void)number;
     if (x->epoch == host->epoch) {
-        struct vxc_discovery_answer *answer = &host->answers[x->index];
+        struct vxc_discovery_query_result *answer = &host->answers[x->index];
 
         answer->error = (struct vxc_error){0};
         if (x->code != 0) {
@@ -285,18 +285,18 @@ static void on_request(struct world *world, void *subject, uint64_t to)
     if (!host->is_running || strcmp(host->directory->address, x->address) != 0) {
         x->code = VXC_ECLOSED;
     } else if (!host->node->up) {
-        vxc_formation_respond(&host->formation, &x->response);
+        vxc_formation_fill_response(&host->formation, &x->response);
     } else if (!respond_as_member(host, x)) {
         x->code = VXC_ECLOSED;
     }
     transmit(world->discovery, x, to, x->from->node->id, on_response);
 }
 
-static struct vxc_discovery_answer *add_answer(struct host *host, const char *address)
+static struct vxc_discovery_query_result *add_answer(struct host *host, const char *address)
 {
-    struct vxc_discovery_answer *answer = &host->answers[host->count++];
+    struct vxc_discovery_query_result *answer = &host->answers[host->count++];
 
-    *answer = (struct vxc_discovery_answer){0};
+    *answer = (struct vxc_discovery_query_result){0};
     (void)snprintf(answer->address, sizeof answer->address, "%s", address);
     (void)vxc_error_set(&answer->error, VXC_ETIMEOUT, "no response");
     return answer;
@@ -311,7 +311,7 @@ static void ask(struct host *host, const struct directory *target, bool is_refer
     x->epoch = host->epoch;
     x->index = host->count;
     (void)snprintf(x->address, sizeof x->address, "%s", target->address);
-    vxc_formation_request(&host->formation, &x->request);
+    vxc_formation_fill_request(&host->formation, &x->request);
     if (record->node_id != 0) {
         x->request.node_id = record->node_id;
         x->request.has_cluster_id = true;

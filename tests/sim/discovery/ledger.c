@@ -90,7 +90,7 @@ static void set_owner(struct discovery *d, struct cluster *cluster, uint64_t id,
 void ledger_on_answers(struct discovery *d, struct host *host)
 {
     for (size_t i = 0; i < host->count; i++) {
-        const struct vxc_discovery_answer *a = &host->answers[i];
+        const struct vxc_discovery_query_result *a = &host->answers[i];
 
         if (a->error.code == 0 && a->response.has_cluster_id) {
             host->heard_of |= 1u << (ledger_cluster(d, a->response.cluster_id) - d->clusters);

@@ -76,7 +76,7 @@ struct host {
     bool is_refused;   /* the primary has given it a reason to wait */
     uint64_t seen;     /* hash of the membership after its last turn as the primary */
     char referral[VXC_ADDRESS_TEXT_MAX];
-    struct vxc_discovery_answer answers[ANSWERS_MAX];
+    struct vxc_discovery_query_result answers[ANSWERS_MAX];
     unsigned asked; /* the view that this round began with; bit 0 = a name did not resolve */
     size_t count, pending;
 };

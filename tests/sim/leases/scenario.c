@@ -90,7 +90,8 @@ static bool has_recovered(const struct client *client, uint64_t since_ns)
     return vxc_core_state(core) == VXC_CORE_READY && !core->session.doubtful &&
            is_live(client->world, core->session.id) &&
            client_world_ns(client, vxc_core_last_contact_ms(core)) > since_ns &&
-           vxc_core_doubt_ms(core) + ROUND_TRIP_MS_MAX > client_now_ms(client) + left_ms;
+           vxc_core_lease_in_doubt_at_ms(core) + ROUND_TRIP_MS_MAX >
+               client_now_ms(client) + left_ms;
 }
 
 static const struct client *find_unrecovered(const struct world *world, uint64_t since_ns)

@@ -28,26 +28,26 @@ void sites_on_send(const struct node *node, const struct vxc_peer_message *messa
 {
     struct survey *survey = &node->world->sites->surveys[node->id];
 
-    if (message->type != VXC_PEER_SURVEY) {
+    if (message->type != VXC_PEER_FAILOVER_POLL) {
         return;
     }
     /* Each request counts from a new random number. */
-    if (message->survey.attempt - survey->first_attempt + GAP_MS > SURVEY_MS_MAX) {
-        *survey = (struct survey){.first_attempt = message->survey.attempt};
+    if (message->failover_poll.attempt - survey->first_attempt + GAP_MS > SURVEY_MS_MAX) {
+        *survey = (struct survey){.first_attempt = message->failover_poll.attempt};
     }
-    survey->attempt = message->survey.attempt;
+    survey->attempt = message->failover_poll.attempt;
     survey->sent_ns = node->world->now_ns;
 }
 
 void sites_on_receive(const struct node *node, const struct vxc_peer_message *message)
 {
     struct survey *survey = &node->world->sites->surveys[node->id];
-    const struct vxc_peer_survey_result *r = &message->survey_result;
+    const struct vxc_peer_failover_poll_result *r = &message->failover_poll_result;
     struct responses *responses = &survey->of[message->peer];
 
     node->world->counts.adoptions +=
         message->type == VXC_PEER_LOG && message->engine.append.count > 0;
-    if (message->type != VXC_PEER_SURVEY_RESULT ||
+    if (message->type != VXC_PEER_FAILOVER_POLL_RESULT ||
         r->attempt - survey->first_attempt > SURVEY_MS_MAX) {
         return;
     }

@@ -28,7 +28,7 @@ static void reclaim(struct node *node, void *data)
 {
     (void)data;
     if (!vxc_store_busy(node->store)) {
-        (void)vxc_store_reclaim(node->store); /* the rest follows in the next call */
+        (void)vxc_store_delete_garbage_rows(node->store); /* the rest follows in the next call */
     }
 }
 
@@ -88,7 +88,7 @@ static void hold_log(struct space_run *space)
 {
     struct vxc_replica *replica = writer_await_primary(space)->replica;
 
-    vxc_replica_hold_log(replica, vxc_replica_base_index(replica));
+    vxc_replica_keep_log_after(replica, vxc_replica_base_index(replica));
 }
 
 static void maybe_restart(struct space_run *space, uint64_t expected_size)
@@ -209,7 +209,7 @@ static void yield_retained_log(struct space_run *space)
 
     for (uint64_t id = 1; id <= world->options.nodes; id++) {
         world->nodes[id].disk.size += RETENTION_DISK_MIB * VXC_MIB;
-        vxc_replica_set_backup(world->nodes[id].replica, 0, 0);
+        vxc_replica_set_last_backup(world->nodes[id].replica, 0, 0);
     }
     overwrite(space);
     (void)headroom(space);
@@ -287,7 +287,7 @@ void space_run(struct world *world)
     overwrite(&space);
     maybe_restart(&space, OVERWRITTEN_KEYS);
     set_foreign_files(world, false);
-    vxc_replica_hold_log(writer_await_primary(&space)->replica, UINT64_MAX);
+    vxc_replica_keep_log_after(writer_await_primary(&space)->replica, UINT64_MAX);
     remove_all(&space, OVERWRITTEN_KEYS);
     pipeline_expect_recovery(world);
     pipeline_await_recovery(world);

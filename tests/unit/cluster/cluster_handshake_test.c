@@ -39,7 +39,7 @@ int __wrap_vxc_link_send(struct link *link, const struct vxc_message *m, uint8_t
 void __wrap_vxc_peer_send_error(struct vxc_conn *conn, uint32_t request_id, int code,
                                 const char *text);
 void __wrap_vxc_link_close(struct link *link, int code, const char *reason, bool flush);
-void __wrap_vxc_link_opened(struct link *link);
+void __wrap_vxc_link_on_handshake_complete(struct link *link);
 const char *__wrap_vxc_conn_address(const struct vxc_conn *conn);
 int __wrap_vxc_cluster_check_membership(struct vxc_cluster *c, const struct peer_identity *who,
                                         bool incoming, struct vxc_error *err);
@@ -78,7 +78,7 @@ void __wrap_vxc_link_close(struct link *link, int code, const char *reason, bool
     side_of(link)->ended = code;
 }
 
-void __wrap_vxc_link_opened(struct link *link)
+void __wrap_vxc_link_on_handshake_complete(struct link *link)
 {
     side_of(link)->opened = true;
 }
@@ -314,8 +314,8 @@ static void earlier_versions_prove_the_untrimmed_secret(void **state)
     change(1, 3);
     pass_on();
     assert_int_equal(vxc_message_decode(said.kind, vxc_buffer_slice(&said.payload), &m), 0);
-    assert_int_equal(vxc_transcript_prove(&acceptor.link.transcript, VXC_PROVER_ACCEPTOR,
-                                          vxc_slice_of_string(marked), expected),
+    assert_int_equal(vxc_transcript_compute_proof(&acceptor.link.transcript, VXC_PROVER_ACCEPTOR,
+                                                  vxc_slice_of_string(marked), expected),
                      0);
     assert_memory_equal(m.peer_challenge.proof.data, expected, sizeof expected);
     end();
@@ -333,8 +333,8 @@ static void an_unauthenticated_refusal_raises_no_cluster_conflict(void **state)
     assert_int_equal(__wrap_vxc_link_send(&acceptor.link, &m, 0), 0);
     pass_on();
     assert_int_equal(dialer.ended, VXC_EFOREIGN);
-    assert_int_equal(vxc_cluster_conflicts(dialer.cluster, &reason), 0);
-    assert_null(vxc_cluster_refused(dialer.cluster));
+    assert_int_equal(vxc_cluster_conflicting_peer_count(dialer.cluster, &reason), 0);
+    assert_null(vxc_cluster_own_refusal_error(dialer.cluster));
     end();
 }
 

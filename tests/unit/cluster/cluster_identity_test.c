@@ -85,7 +85,7 @@ static uint32_t conflicts(void)
 {
     const char *reason;
 
-    return vxc_cluster_conflicts(c, &reason);
+    return vxc_cluster_conflicting_peer_count(c, &reason);
 }
 
 static void own_id(const uint8_t *id)
@@ -123,18 +123,18 @@ static void a_conflict_blocks_elections_until_it_expires(void **state)
     (void)state;
     c->founders = voters(3);
     assert_int_equal(meet_founder(2, 3), 0);
-    assert_false(vxc_link_blocks_election(&links[0], VXC_KIND_PEER_VOTE));
+    assert_false(vxc_link_must_drop_vote_message(&links[0], VXC_KIND_PEER_VOTE));
     assert_int_equal(meet_founder(4, VXC_CONFIGURATION_MEMBERS_MAX), VXC_EINVAL);
     assert_non_null(strstr(err.text, "15,16 and node 1 lists 1,2,3;"));
-    assert_null(vxc_cluster_refused(c));
+    assert_null(vxc_cluster_own_refusal_error(c));
     now_ms += VXC_PEER_CONFLICT_MS - 1;
     vxc_cluster_clear_conflicts(c, 2);
-    assert_true(vxc_link_blocks_election(&links[0], VXC_KIND_PEER_VOTE));
-    assert_true(vxc_link_blocks_election(&links[0], VXC_KIND_PEER_VOTE_RESULT));
-    assert_false(vxc_link_blocks_election(&links[0], VXC_KIND_PEER_APPEND));
+    assert_true(vxc_link_must_drop_vote_message(&links[0], VXC_KIND_PEER_VOTE));
+    assert_true(vxc_link_must_drop_vote_message(&links[0], VXC_KIND_PEER_VOTE_RESULT));
+    assert_false(vxc_link_must_drop_vote_message(&links[0], VXC_KIND_PEER_APPEND));
     now_ms++;
     vxc_cluster_clear_conflicts(c, 0);
-    assert_false(vxc_link_blocks_election(&links[0], VXC_KIND_PEER_VOTE_RESULT));
+    assert_false(vxc_link_must_drop_vote_message(&links[0], VXC_KIND_PEER_VOTE_RESULT));
 }
 
 static void an_anonymous_dialer_neither_stops_a_founder_nor_blocks_it(void **state)
@@ -149,16 +149,16 @@ static void an_anonymous_dialer_neither_stops_a_founder_nor_blocks_it(void **sta
     assert_int_equal(vxc_cluster_check_founders(c, &who, vxc_buffer_slice(&encoded), &err),
                      VXC_EINVAL);
     assert_int_equal(conflicts(), 1);
-    assert_null(vxc_cluster_refused(c));
-    assert_false(vxc_link_blocks_election(&links[0], VXC_KIND_PEER_VOTE_RESULT));
+    assert_null(vxc_cluster_own_refusal_error(c));
+    assert_false(vxc_link_must_drop_vote_message(&links[0], VXC_KIND_PEER_VOTE_RESULT));
 
     who.is_anonymous = false;
     assert_int_equal(vxc_cluster_check_founders(c, &who, vxc_buffer_slice(&encoded), &err),
                      VXC_EINVAL);
-    assert_non_null(vxc_cluster_refused(c));
+    assert_non_null(vxc_cluster_own_refusal_error(c));
     vxc_cluster_report_dialer_conflict(c, &(struct peer_identity){.id = 4, .is_anonymous = true},
                                        "a reason");
-    assert_true(vxc_link_blocks_election(&links[0], VXC_KIND_PEER_VOTE_RESULT));
+    assert_true(vxc_link_must_drop_vote_message(&links[0], VXC_KIND_PEER_VOTE_RESULT));
     vxc_buffer_free(&encoded);
 }
 
@@ -168,13 +168,13 @@ static void an_anonymous_peer_needs_the_cluster_id_to_stop_a_member(void **state
         .cluster = c, .outgoing = true, .proof_accepted = true, .other.is_anonymous = true};
 
     (void)state;
-    assert_true(vxc_link_may_stop_node(&link));
+    assert_true(vxc_link_is_trusted_to_stop_node(&link));
     own_id(ID_A);
-    assert_false(vxc_link_may_stop_node(&link));
+    assert_false(vxc_link_is_trusted_to_stop_node(&link));
     vxc_peer_identity_set_cluster_id(&link.other, vxc_slice(ID_A, sizeof ID_A));
-    assert_true(vxc_link_may_stop_node(&link));
+    assert_true(vxc_link_is_trusted_to_stop_node(&link));
     link.proof_accepted = false;
-    assert_false(vxc_link_may_stop_node(&link));
+    assert_false(vxc_link_is_trusted_to_stop_node(&link));
 }
 
 static void conflicts_are_bounded_and_never_block_an_existing_cluster(void **state)
@@ -185,7 +185,7 @@ static void conflicts_are_bounded_and_never_block_an_existing_cluster(void **sta
         vxc_cluster_report_conflict(c, peer, "a reason");
     }
     assert_int_equal(conflicts(), VXC_CONFIGURATION_MEMBERS_MAX);
-    assert_false(vxc_link_blocks_election(&links[0], VXC_KIND_PEER_VOTE_RESULT));
+    assert_false(vxc_link_must_drop_vote_message(&links[0], VXC_KIND_PEER_VOTE_RESULT));
     vxc_cluster_clear_conflicts(c, 2);
     assert_int_equal(conflicts(), VXC_CONFIGURATION_MEMBERS_MAX - 1);
 }
@@ -194,10 +194,10 @@ static void an_empty_founder_cannot_win_against_a_member_with_data(void **state)
 {
     (void)state;
     vxc_link_on_cluster_id(&links[0], vxc_slice(ID_A, sizeof ID_A));
-    assert_false(vxc_link_blocks_election(&links[0], VXC_KIND_PEER_VOTE));
-    assert_true(vxc_link_blocks_election(&links[1], VXC_KIND_PEER_VOTE_RESULT));
+    assert_false(vxc_link_must_drop_vote_message(&links[0], VXC_KIND_PEER_VOTE));
+    assert_true(vxc_link_must_drop_vote_message(&links[1], VXC_KIND_PEER_VOTE_RESULT));
     last_index = 3; /* it has the entries of a primary, and only has not applied them */
-    assert_false(vxc_link_blocks_election(&links[1], VXC_KIND_PEER_VOTE_RESULT));
+    assert_false(vxc_link_must_drop_vote_message(&links[1], VXC_KIND_PEER_VOTE_RESULT));
 }
 
 static void a_pinned_node_votes_only_for_its_cluster(void **state)
@@ -206,8 +206,8 @@ static void a_pinned_node_votes_only_for_its_cluster(void **state)
     c->is_pinned = true;
     memcpy(c->pinned_id, ID_A, sizeof ID_A);
     vxc_link_on_cluster_id(&links[0], vxc_slice(ID_A, sizeof ID_A));
-    assert_false(vxc_link_blocks_election(&links[0], VXC_KIND_PEER_VOTE));
-    assert_true(vxc_link_blocks_election(&links[1], VXC_KIND_PEER_VOTE));
+    assert_false(vxc_link_must_drop_vote_message(&links[0], VXC_KIND_PEER_VOTE));
+    assert_true(vxc_link_must_drop_vote_message(&links[1], VXC_KIND_PEER_VOTE));
 }
 
 /* Two clusters with the same ids both list this node, and are founded at the same time. */
@@ -219,7 +219,7 @@ static void open_links_never_serve_two_clusters(void **state)
     assert_int_equal(links[0].state, LINK_OPEN);
     assert_int_equal(links[1].state, LINK_CLOSING);
     own_id(ID_B);
-    vxc_cluster_share_id(c);
+    vxc_cluster_announce_cluster_id(c);
     assert_int_equal(links[0].state, LINK_CLOSING);
     assert_int_equal(conflicts(), 2);
 }
@@ -239,7 +239,7 @@ static void without_the_first_log_entry_founders_are_checked_against_members(voi
         strstr(err.text, "1,2,3,4,5, but the cluster of node 1 already exists with 1,2,3"));
     assert_int_equal(meet_founder(4, 3), 0); /* it joins, and has received entry 1 */
     assert_int_equal(vxc_cluster_check_founders(c, &who, vxc_slice("x", 1), &err), VXC_EPROTO);
-    assert_null(vxc_cluster_refused(c));
+    assert_null(vxc_cluster_own_refusal_error(c));
 }
 
 int main(void)

@@ -10,7 +10,7 @@
 
 static void expect_initial(const char *text, const char *message)
 {
-    struct vxc_cluster_spec spec = {.count = 77};
+    struct vxc_cluster_address_list spec = {.count = 77};
     struct vxc_error err = {0};
 
     assert_int_equal(vxc_cluster_parse_initial(text, &spec, &err), VXC_EINVAL);
@@ -22,7 +22,7 @@ static void expect_initial(const char *text, const char *message)
 
 static void expect_join(const char *text, const char *message)
 {
-    struct vxc_cluster_spec spec = {.count = 77};
+    struct vxc_cluster_address_list spec = {.count = 77};
     struct vxc_error err = {0};
 
     assert_int_equal(vxc_cluster_parse_join(text, &spec, &err), VXC_EINVAL);
@@ -32,9 +32,9 @@ static void expect_join(const char *text, const char *message)
     assert_int_equal(spec.count, 77);
 }
 
-static struct vxc_cluster_spec parsed(const char *text)
+static struct vxc_cluster_address_list parsed(const char *text)
 {
-    struct vxc_cluster_spec spec;
+    struct vxc_cluster_address_list spec;
     struct vxc_error err = {0};
 
     if (vxc_cluster_parse_initial(text, &spec, &err) != 0) {
@@ -45,7 +45,7 @@ static struct vxc_cluster_spec parsed(const char *text)
 
 static void members_are_parsed_in_the_order_written(void **state)
 {
-    struct vxc_cluster_spec spec =
+    struct vxc_cluster_address_list spec =
         parsed("2=127.0.0.1:7402,1=node-a.example:65535,4294967295=[fd00::3]:1");
 
     (void)state;
@@ -171,7 +171,7 @@ static void empty_list_items_are_rejected(void **state)
 
 static void a_long_invalid_item_is_truncated_in_the_error_message(void **state)
 {
-    struct vxc_cluster_spec spec;
+    struct vxc_cluster_address_list spec;
     struct vxc_error err = {0};
     char text[100000];
 
@@ -185,7 +185,7 @@ static void a_long_invalid_item_is_truncated_in_the_error_message(void **state)
 
 static void a_join_list_has_addresses_without_ids(void **state)
 {
-    struct vxc_cluster_spec spec;
+    struct vxc_cluster_address_list spec;
 
     (void)state;
     assert_int_equal(vxc_cluster_parse_join("a:1,[::1]:2", &spec, NULL), 0);

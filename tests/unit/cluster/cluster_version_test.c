@@ -33,10 +33,10 @@ static void the_cluster_version_is_the_lowest_member_version(void **state)
         assert_non_null(c);
         c->node_id = 1;
         member(c, 1, 0);
-        assert_int_equal(vxc_cluster_version(c), VXC_PEER_VERSION_MAX); /* alone */
+        assert_int_equal(vxc_cluster_common_protocol_version(c), VXC_PEER_VERSION_MAX); /* alone */
         member(c, 2, cases[i].of_2);
         member(c, 3, cases[i].of_3);
-        assert_int_equal(vxc_cluster_version(c), cases[i].all);
+        assert_int_equal(vxc_cluster_common_protocol_version(c), cases[i].all);
         free(c);
     }
 }
@@ -51,7 +51,7 @@ static void non_members_do_not_lower_the_cluster_version(void **state)
     member(c, 1, 0);
     member(c, 2, 1);
     c->log_summary.members.count--;
-    assert_int_equal(vxc_cluster_version(c), VXC_PEER_VERSION_MAX);
+    assert_int_equal(vxc_cluster_common_protocol_version(c), VXC_PEER_VERSION_MAX);
     free(c);
 }
 

@@ -90,7 +90,7 @@ static void prove(const struct talk *t, int count, const char *secret,
 {
     static const uint16_t kinds[] = {VXC_KIND_PEER_HELLO, VXC_KIND_PEER_CHALLENGE,
                                      VXC_KIND_PEER_PROOF};
-    struct vxc_transcript transcript = {0};
+    struct vxc_handshake_transcript transcript = {0};
 
     memset(transcript.binding, t->binding, sizeof transcript.binding);
     for (int i = 0; i < count; i++) {
@@ -98,9 +98,9 @@ static void prove(const struct talk *t, int count, const char *secret,
                          0);
         transcript.version = t->version; /* known behind the hello */
     }
-    assert_int_equal(vxc_transcript_prove(&transcript,
-                                          count == 2 ? VXC_PROVER_ACCEPTOR : VXC_PROVER_DIALER,
-                                          vxc_slice_of_string(secret), proof),
+    assert_int_equal(vxc_transcript_compute_proof(
+                         &transcript, count == 2 ? VXC_PROVER_ACCEPTOR : VXC_PROVER_DIALER,
+                         vxc_slice_of_string(secret), proof),
                      0);
     vxc_buffer_free(&transcript.bytes);
 }
@@ -206,7 +206,7 @@ static void a_proof_depends_on_secret_channel_binding_and_version(void **state)
 
 static void a_transcript_rejects_foreign_malformed_and_excess_messages(void **state)
 {
-    struct vxc_transcript t = {0};
+    struct vxc_handshake_transcript t = {0};
     struct vxc_buffer said = hello();
     (void)state;
     assert_int_equal(vxc_transcript_add(&t, VXC_KIND_PEER_WELCOME, vxc_slice(NULL, 0)), VXC_EPROTO);

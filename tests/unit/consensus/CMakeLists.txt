@@ -5,14 +5,14 @@ vxc_test(consensus replica/cluster SOURCES cluster.c world.c LINK vxc_consensus)
 vxc_test(consensus replica/cluster_faults SOURCES cluster.c unwritable.c world.c LINK vxc_consensus ${UNWRITABLE}
     -Wl,--wrap=vxc_log_append -Wl,--wrap=vxc_log_truncate)
 vxc_test(consensus replica/degraded SOURCES cluster.c world.c LINK vxc_consensus -Wl,--wrap=vxc_log_durable_index
-    -Wl,--wrap=vxc_store_collect -Wl,--wrap=vxc_log_space -Wl,--wrap=vxc_log_finish_compaction)
+    -Wl,--wrap=vxc_store_collect_finished_commit -Wl,--wrap=vxc_log_space -Wl,--wrap=vxc_log_finish_compaction)
 vxc_test(consensus replica/election SOURCES cluster.c world.c LINK vxc_consensus
          -Wl,--wrap=vxc_vote_store,--wrap=vxc_engine_extend_election_timeout)
 vxc_test(consensus disk/hang SOURCES cluster.c world.c LINK vxc_consensus
     -Wl,--wrap=vxc_log_durable_index -Wl,--wrap=vxc_log_is_out_of_space)
 vxc_test(consensus engine SOURCES ${FAILING_HEAP} LINK vxc_consensus)
 vxc_test(consensus replica/expiry SOURCES cluster.c world.c LINK vxc_consensus
-    -Wl,--wrap=vxc_store_collect -Wl,--wrap=vxc_store_stats)
+    -Wl,--wrap=vxc_store_collect_finished_commit -Wl,--wrap=vxc_store_stats)
 vxc_test(consensus replica/distant SOURCES cluster.c world.c LINK vxc_consensus)
 vxc_test(consensus policy/admission LINK vxc_consensus)
 vxc_test(consensus replication/flow LINK vxc_consensus)
@@ -36,6 +36,6 @@ vxc_test(consensus policy/stamp LINK vxc_consensus)
 vxc_test(consensus replica/time SOURCES cluster.c world.c LINK vxc_consensus -Wl,--wrap=vxc_log_space)
 vxc_test(consensus replica/topology SOURCES cluster.c world.c LINK vxc_consensus)
 vxc_test(consensus disk/state_stall SOURCES cluster.c world.c LINK vxc_consensus
-    -Wl,--wrap=vxc_store_collect)
+    -Wl,--wrap=vxc_store_collect_finished_commit)
 vxc_test(consensus replica COST 20 SOAK VXC_CRASH_ROUNDS=200 SOURCES world.c
     LINK vxc_consensus -Wl,--wrap=vxc_log_append -Wl,--wrap=vxc_table_has_frozen_batch)

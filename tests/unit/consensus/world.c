@@ -462,13 +462,13 @@ static void await_log_threads(struct world *world)
 
     while (world->log->compaction.is_running) {
         (void)sched_yield();
-        vxc_replica_on_log(replica);
+        vxc_replica_on_log_fd_readable(replica);
     }
     for (uint32_t i = 0; i < replica->peers_count; i++) {
         const struct vxc_peer_message *first = vxc_outbox_first(&replica->peers[i]->outbox);
 
-        while (first != NULL && vxc_outbox_is_range(first) &&
-               !vxc_log_background_read(world->log, first->engine.append.prev_index + 1)) {
+        while (first != NULL && vxc_outbox_is_unfilled_append(first) &&
+               !vxc_log_is_readable_or_prefetch(world->log, first->engine.append.prev_index + 1)) {
             (void)sched_yield();
         }
     }
@@ -478,7 +478,7 @@ void world_turn(struct world *world, uint64_t ms)
 {
     uint64_t wait_ms = vxc_replica_turn(world->replica);
     struct pollfd ready[] = {{.fd = vxc_log_fd(world->log), .events = POLLIN},
-                             {.fd = vxc_store_fd(world->store), .events = POLLIN}};
+                             {.fd = vxc_store_completion_fd(world->store), .events = POLLIN}};
 
     if (VXC_INVARIANTS) {
         vxc_replica_invariant(world->replica);
@@ -486,15 +486,15 @@ void world_turn(struct world *world, uint64_t ms)
     if (world->options.lockstep) {
         sync_log(world);
         await_log_threads(world);
-        vxc_replica_on_log(world->replica);
+        vxc_replica_on_log_fd_readable(world->replica);
         wait_ms = 0;
     }
     assert_true(poll(ready, 2, wait_ms == 0 ? 0 : WAIT_MS) >= 0);
     if (ready[0].revents != 0) {
-        vxc_replica_on_log(world->replica);
+        vxc_replica_on_log_fd_readable(world->replica);
     }
     if (ready[1].revents != 0) {
-        vxc_replica_on_store(world->replica);
+        vxc_replica_on_store_fd_readable(world->replica);
     }
     world->now_ns += ms * 1000000;
 }

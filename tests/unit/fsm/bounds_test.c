@@ -202,8 +202,8 @@ static void set_topology(struct bounds_state *s)
     struct vxc_intended_topology intended = {.voters = 1};
     struct vxc_buffer value = {0};
 
-    vxc_intended_add_voter(&intended, "a");
-    assert_int_equal(vxc_intended_encode(&intended, &value), 0);
+    vxc_intended_topology_add_voter(&intended, "a");
+    assert_int_equal(vxc_intended_topology_encode(&intended, &value), 0);
     bulk_add(&s->bulk,
              (struct vxc_command){.op = VXC_OP_TOPOLOGY_SET, .value = vxc_buffer_slice(&value)});
     vxc_buffer_free(&value);
@@ -393,7 +393,7 @@ static bool grows(const struct bounds_case *c, uint16_t list)
 /* A write to data also runs nested, under a limit, and on an object that is marked as destroyed. */
 static void check_variants(const struct bounds_case *c)
 {
-    const enum vxc_op_nest nest = vxc_op_info(c->op)->nest;
+    const enum vxc_op_allowed_nesting nest = vxc_op_info(c->op)->nest;
     struct bounds_case variant = *c;
 
     assert_false(nest == VXC_NEST_ANY && grows(c, VXC_OP_TRANSACTION));

@@ -43,7 +43,7 @@ static void on_event(void *data, const struct vxc_event *event)
 static void configure(struct bulk *b)
 {
     vxc_fsm_set_hooks(b->f.fsm, &(struct vxc_fsm_hooks){b, on_result, on_event});
-    vxc_fsm_limit_removal(b->f.fsm, b->allowance);
+    vxc_fsm_set_removal_items_max(b->f.fsm, b->allowance);
 }
 
 void bulk_open(struct bulk *b, unsigned format, uint64_t allowance)

@@ -513,7 +513,7 @@ static void count_stored_rows(struct bulk *b, uint64_t rows[VXC_DB_COUNT])
     const struct vxc_slice all = vxc_slice(NULL, 0);
 
     bulk_commit(b);
-    while (vxc_store_reclaim(b->f.store)) {
+    while (vxc_store_delete_garbage_rows(b->f.store)) {
     }
     for (enum vxc_database db = 0; db < VXC_DB_COUNT; db++) {
         struct vxc_store_cursor *cursor;

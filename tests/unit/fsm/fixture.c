@@ -160,7 +160,7 @@ void fixture_commit(struct fixture *f)
     vxc_fsm_flush(f->fsm, &meta);
     vxc_table_freeze(f->table, &meta);
     vxc_store_wait(f->store);
-    if (vxc_store_collect(f->store)) {
+    if (vxc_store_collect_finished_commit(f->store)) {
         vxc_table_finish_commit(f->table);
     }
     vxc_table_end_turn(f->table);
@@ -269,7 +269,7 @@ bool fixture_reclaim_some(struct fixture *f, uint64_t rows)
         assert_int_equal(vxc_command_decode(item, &command), 0);
         assert_int_equal(fixture_run(f, &command)->code, 0);
         while (vxc_fsm_is_paused(f->fsm)) {
-            assert_int_equal(vxc_fsm_continue(f->fsm, NULL), 0);
+            assert_int_equal(vxc_fsm_resume_entry(f->fsm, NULL), 0);
         }
     }
     const bool has_planned = list.size != 0;

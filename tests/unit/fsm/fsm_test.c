@@ -183,8 +183,8 @@ static void a_corrupt_row_fails_the_apply(void **state)
     struct vxc_row_key key;
 
     vxc_row_key_begin(&key);
-    vxc_row_key_u64(&key, 0);
-    vxc_row_key_user(&key, text("c"));
+    vxc_row_key_append_u64(&key, 0);
+    vxc_row_key_append_user_key(&key, text("c"));
     vxc_table_put(f->table, VXC_DB_COUNTERS, vxc_row_key_slice(&key), text("junk"), text(""));
     assert_int_equal(vxc_entry_begin(&f->entry), 0);
     assert_int_equal(vxc_entry_add(&f->entry, &add), 0);

@@ -138,7 +138,7 @@ static void node_open(struct node *node)
     }
     vxc_fsm_set_hooks(node->fsm, &hooks);
     if (node->marks) {
-        vxc_fsm_limit_removal(node->fsm, 1);
+        vxc_fsm_set_removal_items_max(node->fsm, 1);
     }
     vxc_fsm_limit_work(node->fsm,
                        node->clean_bytes == CLEAN_BYTES_SMALL); /* pauses at every step */
@@ -172,7 +172,7 @@ static void node_collect(struct node *node)
 {
     if (vxc_table_has_frozen_batch(node->table)) {
         vxc_store_wait(node->store);
-        assert_true(vxc_store_collect(node->store));
+        assert_true(vxc_store_collect_finished_commit(node->store));
         vxc_table_finish_commit(node->table);
         compare_digest(node);
     }
@@ -214,7 +214,7 @@ static void node_apply(struct node *node, uint64_t index, struct vxc_slice entry
     while (vxc_fsm_is_paused(node->fsm)) {
         vxc_table_end_turn(node->table);
         vxc_sessions_invariant(node->fsm, index);
-        assert_int_equal(vxc_fsm_continue(node->fsm, &err), 0);
+        assert_int_equal(vxc_fsm_resume_entry(node->fsm, &err), 0);
     }
     vxc_sessions_invariant(node->fsm, index);
 }
@@ -578,7 +578,7 @@ static void add_command(struct world *w, struct vxc_buffer *entry)
     } else {
         fill_other(w, &c);
     }
-    if (vxc_op_is_on_data(c.op)) {
+    if (vxc_op_is_on_collection_or_counter(c.op)) {
         c.fence = any_fence(w, c.namespace_id);
     }
     assert_int_equal(vxc_entry_add(entry, &c), 0);

@@ -59,7 +59,7 @@ static void run_in_short_calls(struct harness *h, struct vxc_command command, bo
     (void)harness_run(h, command);
     for (expect_short(h, &reads); vxc_fsm_is_paused(h->f.fsm); expect_short(h, &reads)) {
         assert_int_equal(vxc_fsm_can_read(h->f.fsm, true), permits_reads);
-        assert_int_equal(vxc_fsm_continue(h->f.fsm, NULL), 0);
+        assert_int_equal(vxc_fsm_resume_entry(h->f.fsm, NULL), 0);
     }
     assert_int_equal(h->f.result.code, 0);
 }
@@ -141,7 +141,7 @@ static void a_cached_range_is_prefetched_in_steps_too(void **state)
         put.value = key_of(i);
         (void)harness_run(h, put);
     }
-    vxc_table_set_meter(h->f.table, (struct vxc_stall_meter){.lap_us = no_stall});
+    vxc_table_set_stall_meter(h->f.table, (struct vxc_stall_meter){.lap_us = no_stall});
     while (!vxc_fsm_prefetch(h->f.fsm, &remove, &progress)) {
         steps++;
     }
@@ -157,7 +157,7 @@ static void slow_reads_shorten_pages_without_losing_rows(void **state)
     assert_int_equal(read_in_short_pages(h, scan), ROWS);
     const int64_t rows = read_in_short_pages(h, (struct vxc_command){.op = VXC_OP_DUMP});
 
-    vxc_table_set_meter(h->f.table, (struct vxc_stall_meter){0});
+    vxc_table_set_stall_meter(h->f.table, (struct vxc_stall_meter){0});
     assert_int_equal(read_in_short_pages(h, (struct vxc_command){.op = VXC_OP_DUMP}), rows);
 }
 
@@ -196,10 +196,10 @@ static void a_scan_skips_expired_entries_in_steps(void **state)
     fill(h, (struct vxc_command){.op = VXC_OP_MAP_PUT, .a = TTL_MS});
     fixture_pass_time(&h->f, TTL_MS);
     assert_int_equal(size_of(h, VXC_OP_MAP_SIZE), 1);
-    assert_true(vxc_fsm_scan_may_wait(h->f.fsm, VXC_OP_MAP_SCAN));
+    assert_true(vxc_fsm_scan_may_need_more_turns(h->f.fsm, VXC_OP_MAP_SCAN));
     uint64_t reads = slow_reads(h->f.table);
 
-    while (vxc_fsm_scan_must_wait(h->f.fsm, &scan)) {
+    while (vxc_fsm_scan_needs_more_turns(h->f.fsm, &scan)) {
         expect_short(h, &reads);
     }
     expect_short(h, &reads);
@@ -239,7 +239,7 @@ static bool search_in_short_calls(struct harness *h, struct vxc_slice value)
         .op = VXC_OP_MULTIMAP_CONTAINS_VALUE, .name = text("m"), .value = value};
     uint64_t reads = slow_reads(h->f.table);
 
-    while (vxc_fsm_search_must_wait(h->f.fsm, &query)) {
+    while (vxc_fsm_value_search_needs_more_turns(h->f.fsm, &query)) {
         expect_short(h, &reads);
     }
     (void)harness_ask(h, query);
@@ -265,7 +265,7 @@ static void a_search_sees_writes_to_rows_it_has_already_scanned(void **state)
 
     fill(h, (struct vxc_command){.op = VXC_OP_MULTIMAP_PUT});
     for (int i = 0; i < 20; i++) {
-        assert_true(vxc_fsm_search_must_wait(h->f.fsm, &query));
+        assert_true(vxc_fsm_value_search_needs_more_turns(h->f.fsm, &query));
     }
     (void)harness_run(h, fixture_command(VXC_OP_MULTIMAP_PUT, "m", "0001", "v"));
     assert_true(search_in_short_calls(h, query.value));

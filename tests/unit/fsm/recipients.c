@@ -8,7 +8,7 @@
 static void give(struct vxc_fsm *fsm, const struct vxc_event *e, const struct vxc_watch *watch,
                  void *data, recipient_cb *each)
 {
-    const bool has_view = vxc_watch_has_stored_events(e->kind);
+    const bool has_view = vxc_watch_kind_stores_events_as_rows(e->kind);
     struct vxc_buffer view = {0};
     const struct received_event received = {
         .type = e->type,
@@ -23,7 +23,7 @@ static void give(struct vxc_fsm *fsm, const struct vxc_event *e, const struct vx
         .name = e->name,
         .key = e->key,
         .value = e->value,
-        .view = has_view ? vxc_fsm_event_view(fsm, e, &view) : e->view,
+        .view = has_view ? vxc_fsm_event_full_list(fsm, e, &view) : e->view,
         .is_delta = has_view && e->view.data == NULL,
     };
 
@@ -37,7 +37,8 @@ static bool concerns(const struct vxc_event *e, const struct vxc_watch *watch)
     const struct vxc_topic *object = topic->object != NULL ? topic->object : topic;
 
     return !watch->muted && topic->kind == e->kind && topic->namespace_id == e->namespace_id &&
-           (vxc_watch_has_stored_events(e->kind) || vxc_slice_equal(object->name, e->name)) &&
+           (vxc_watch_kind_stores_events_as_rows(e->kind) ||
+            vxc_slice_equal(object->name, e->name)) &&
            (topic == object || vxc_event_concerns_all_keys(e) ||
             vxc_slice_equal(topic->name, e->kind == VXC_WATCH_REGISTRATIONS ? e->name : e->key));
 }

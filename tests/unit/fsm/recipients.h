@@ -16,7 +16,7 @@ struct received_event {
     uint64_t token;
     int64_t number;
     struct vxc_slice name, key, value; /* as in struct vxc_event */
-    struct vxc_slice view;             /* from vxc_fsm_event_view(), or the old value */
+    struct vxc_slice view;             /* from vxc_fsm_event_full_list(), or the old value */
     bool is_delta;                     /* the state machine recorded no list */
 };
 

@@ -30,18 +30,19 @@ int __wrap_vxc_replica_remove(struct vxc_replica *r, uint64_t id, struct vxc_pro
 int __wrap_vxc_replica_transfer(struct vxc_replica *r, uint64_t id, struct vxc_error *err);
 int __wrap_vxc_replica_checkpoint(struct vxc_replica *r, struct vxc_proposal *proposal);
 uint64_t __wrap_vxc_replica_request_commit(struct vxc_replica *r);
-bool __wrap_vxc_replica_prepares_remote_transfer(const struct vxc_replica *r);
+bool __wrap_vxc_replica_is_preparing_site_transfer(const struct vxc_replica *r);
 __typeof__(vxc_replica_write_must_wait) __wrap_vxc_replica_write_must_wait;
 __typeof__(vxc_replica_queue_space) __wrap_vxc_replica_queue_space;
 __typeof__(vxc_replica_queue_bytes) __wrap_vxc_replica_queue_bytes;
-__typeof__(vxc_replica_note_queue_wait) __wrap_vxc_replica_note_queue_wait;
+__typeof__(vxc_replica_record_write_queue_wait) __wrap_vxc_replica_record_write_queue_wait;
 uint64_t __wrap_vxc_replica_remote_transferee(const struct vxc_replica *r);
-uint64_t __wrap_vxc_replica_withheld_round(const struct vxc_replica *r);
-uint64_t __wrap_vxc_replica_overdue_ms(const struct vxc_replica *r);
+uint64_t __wrap_vxc_replica_read_round_awaiting_expiry(const struct vxc_replica *r);
+uint64_t __wrap_vxc_replica_expiry_cutoff_ms(const struct vxc_replica *r);
 bool __wrap_vxc_replica_can_make_progress(const struct vxc_replica *r);
 uint64_t __wrap_vxc_replica_epoch(const struct vxc_replica *r);
 uint64_t __wrap_vxc_replica_lag_ms(const struct vxc_replica *r);
-void __wrap_vxc_snapshot_jobs_forget(struct vxc_snapshot_jobs *snapshots, const void *owner);
+void __wrap_vxc_snapshot_jobs_drop_for_owner(struct vxc_snapshot_jobs *snapshots,
+                                             const void *owner);
 
 static int enqueue(struct vxc_replica *r, const struct vxc_command *command,
                    struct vxc_proposal *proposal)
@@ -102,7 +103,7 @@ uint64_t __wrap_vxc_replica_queue_space(const struct vxc_replica *r,
     return limit == 0 ? UINT64_MAX : limit > bytes ? limit - bytes : 0;
 }
 
-void __wrap_vxc_replica_note_queue_wait(struct vxc_replica *r)
+void __wrap_vxc_replica_record_write_queue_wait(struct vxc_replica *r)
 {
     (void)r;
 }
@@ -138,12 +139,12 @@ uint64_t __wrap_vxc_replica_lag_ms(const struct vxc_replica *r)
     return r->lag_ms;
 }
 
-uint64_t __wrap_vxc_replica_withheld_round(const struct vxc_replica *r)
+uint64_t __wrap_vxc_replica_read_round_awaiting_expiry(const struct vxc_replica *r)
 {
     return r->withheld_round;
 }
 
-uint64_t __wrap_vxc_replica_overdue_ms(const struct vxc_replica *r)
+uint64_t __wrap_vxc_replica_expiry_cutoff_ms(const struct vxc_replica *r)
 {
     return r->overdue_ms;
 }
@@ -199,7 +200,7 @@ int __wrap_vxc_replica_transfer(struct vxc_replica *r, uint64_t id, struct vxc_e
     return change(r, id, &r->transferred, NULL, err);
 }
 
-bool __wrap_vxc_replica_prepares_remote_transfer(const struct vxc_replica *r)
+bool __wrap_vxc_replica_is_preparing_site_transfer(const struct vxc_replica *r)
 {
     return r->prepares_successor;
 }
@@ -220,7 +221,7 @@ uint64_t __wrap_vxc_replica_request_commit(struct vxc_replica *r)
     return 0;
 }
 
-void __wrap_vxc_snapshot_jobs_forget(struct vxc_snapshot_jobs *snapshots, const void *owner)
+void __wrap_vxc_snapshot_jobs_drop_for_owner(struct vxc_snapshot_jobs *snapshots, const void *owner)
 {
     assert_null(snapshots);
     (void)owner;
@@ -299,15 +300,15 @@ void world_commit(struct world *w)
 void world_finish_entry(struct world *w)
 {
     vxc_fsm_limit_work(w->state.fsm, 0);
-    assert_int_equal(vxc_fsm_continue(w->state.fsm, NULL), 0);
-    vxc_gateway_on_reads(w->gateway, 0, 0);
+    assert_int_equal(vxc_fsm_resume_entry(w->state.fsm, NULL), 0);
+    vxc_gateway_on_read_round(w->gateway, 0, 0);
     w->position++;
     commit_rest(w);
 }
 
 void world_confirm(struct world *w, uint64_t round)
 {
-    vxc_gateway_on_reads(w->gateway, round, 0);
+    vxc_gateway_on_read_round(w->gateway, round, 0);
     world_settle(w);
 }
 

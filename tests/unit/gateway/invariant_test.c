@@ -17,7 +17,7 @@ static int set_up(void **state)
     (void)send_put(&client, "m");
     (void)send_get(&client, "m");
     g = client.world->gateway;
-    c = vxc_conn_user(client.conn);
+    c = vxc_conn_user_data(client.conn);
     return 0;
 }
 
@@ -56,7 +56,7 @@ static void a_pause_that_contradicts_its_cause_is_detected(void **state)
     assert_detects(vxc_caller_set_pause(c, VXC_PAUSE_LEAVING, true), "leave_reason");
     assert_detects(vxc_caller_set_pause(c, VXC_PAUSE_REPLIES, true), "vxc_delivery_is_full");
     assert_detects(vxc_caller_set_pause(c, VXC_PAUSE_WRITE_QUEUE, true), "waiting_size");
-    assert_detects(vxc_caller_set_pause(c, VXC_PAUSE_COLD, true), "VXC_PAUSE_COLD");
+    assert_detects(vxc_caller_set_pause(c, VXC_PAUSE_DISK_STALL, true), "VXC_PAUSE_COLD");
     assert_detects(c->lease->expiring = true, "is_expiring");
     assert_detects(c->produced_bytes = VXC_BACKLOG_PRODUCER_BYTES, "is_producer");
     assert_detects(vxc_conn_pause(c->conn), "vxc_conn_is_paused");

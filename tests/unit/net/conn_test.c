@@ -56,7 +56,7 @@ static bool is_let_in(struct server *s, struct vxc_conn *conn, const struct vxc_
     if (frame->payload.size == MEMBER) {
         s->guests_apart += vxc_conn_is_guest(conn);
         vxc_conn_exempt_from_limit(conn);
-    } else if (vxc_conn_is_guest(conn) && !vxc_conn_take_slot(conn)) {
+    } else if (vxc_conn_is_guest(conn) && !vxc_conn_promote_guest(conn)) {
         vxc_conn_disconnect(conn, VXC_ELIMIT, "full", false);
         return false;
     }
@@ -72,7 +72,7 @@ static void on_frame(void *data, struct vxc_conn *conn, const struct vxc_frame *
         return;
     }
     if (s->put_back_every != 0 && s->offers++ % s->put_back_every == 0) {
-        vxc_conn_put_back(conn);
+        vxc_conn_pause_and_redeliver_frame(conn);
         s->paused = conn;
         return;
     }

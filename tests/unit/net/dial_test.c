@@ -53,7 +53,7 @@ static void on_frame(void *data, struct vxc_conn *conn, const struct vxc_frame *
 {
     struct side *s = data;
     (void)frame;
-    assert_ptr_equal(vxc_conn_user(conn), s);
+    assert_ptr_equal(vxc_conn_user_data(conn), s);
     s->frames++;
     if (s->heir != NULL) {
         vxc_conn_set_owner(conn, s->heir, s->heir->data);

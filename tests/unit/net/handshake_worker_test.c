@@ -61,7 +61,7 @@ static void on_close(void *data, struct vxc_conn *conn, int code, const char *re
     (void)data;
     (void)code;
     (void)reason;
-    *(struct vxc_conn **)vxc_conn_user(conn) = NULL;
+    *(struct vxc_conn **)vxc_conn_user_data(conn) = NULL;
 }
 
 static void turn(struct world *w)

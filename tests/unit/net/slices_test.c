@@ -111,8 +111,8 @@ static void an_urgent_frame_overtakes_a_large_one(void **state)
     }
     assert_int_equal(vxc_buffer_append(vxc_conn_out(conn), sent.data, sent.size), 0);
     vxc_conn_mark_dirty(conn);
-    add_frame(vxc_conn_urgent_out(conn), VXC_KIND_EVENT_RENEWAL, 40); /* it is replaced */
-    add_frame(vxc_conn_urgent_out(conn), VXC_KIND_EVENT_RENEWAL, 50);
+    add_frame(vxc_conn_urgent_frame_buffer(conn), VXC_KIND_EVENT_RENEWAL, 40); /* it is replaced */
+    add_frame(vxc_conn_urgent_frame_buffer(conn), VXC_KIND_EVENT_RENEWAL, 50);
     while (joined.size < sent.size) {
         struct vxc_frame frame;
         uint32_t need;
@@ -150,10 +150,10 @@ static void expect_restarted_timeout(void)
     const uint64_t late_ms = vxc_loop_now_ms(loop) + 2ull * VXC_CONN_FRAME_MS;
 
     conn->swept_in = conn->swept_out = 0; /* the listener's own sweep may have run */
-    vxc_conn_sweep(conn, late_ms);
-    vxc_conn_sweep(conn, late_ms + VXC_CONN_FRAME_MS);
+    vxc_conn_check_timeouts(conn, late_ms);
+    vxc_conn_check_timeouts(conn, late_ms + VXC_CONN_FRAME_MS);
     assert_int_equal(conn->state, CONN_OPEN);
-    vxc_conn_sweep(conn, late_ms + VXC_CONN_FRAME_MS + 1);
+    vxc_conn_check_timeouts(conn, late_ms + VXC_CONN_FRAME_MS + 1);
     assert_int_equal(conn->state, CONN_CLOSING);
 }
 

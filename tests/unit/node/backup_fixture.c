@@ -15,11 +15,11 @@ void init(struct fixture *f)
     *f = (struct fixture){.history = {.cluster_id = {0xab, 1, 2, 3, 4}},
                           .writer = {.compression = VXC_SNAPSHOT_CODEC_LZ4,
                                      .node_id = NODE_ID,
-                                     .origin = vxc_snapshot_origin(INCARNATION)}};
+                                     .origin = vxc_snapshot_origin_from_incarnation(INCARNATION)}};
     test_directory(f->path, sizeof f->path, "backup");
     (void)snprintf(state, sizeof state, "%s/state", f->path);
     assert_int_equal(vxc_store_open(state, &options, &f->store, &f->err), 0);
-    assert_int_equal(vxc_backup_history_add(&f->history, NODE_ID, INCARNATION), 0);
+    assert_int_equal(vxc_backup_history_add_member(&f->history, NODE_ID, INCARNATION), 0);
     memcpy(f->writer.cluster_id, f->history.cluster_id, sizeof f->writer.cluster_id);
     f->dir = (struct vxc_backup_dir){.path = f->path, .history = &f->history, .lock_fd = -1};
 }
@@ -42,7 +42,7 @@ void save(struct fixture *f, uint64_t unix_ms, uint64_t index, char name[VXC_BAC
     if (meta.applied_index != index) {
         meta.applied_index = index;
         commit_array(f->store, NULL, 0, &meta);
-        assert_true(vxc_store_collect(f->store));
+        assert_true(vxc_store_collect_finished_commit(f->store));
     }
     vxc_backup_dir_format_name(&f->dir, unix_ms, index, name);
     (void)snprintf(path, sizeof path, "%s/%s", f->path, name);

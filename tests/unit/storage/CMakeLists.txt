@@ -26,7 +26,7 @@ vxc_test(storage state/store/space SYSTEM LINK vxc_state vxc_lmdb)
 vxc_test(storage state/store/idle LINK vxc_state vxc_lmdb -Wl,--wrap=mdb_reader_check
     -Wl,--wrap=vxc_disk_may_copy_on_write)
 vxc_test(storage state/store/pace LINK vxc_state
-    -Wl,--wrap=vxc_clock_now_us -Wl,--wrap=usleep -Wl,--wrap=vxc_disk_write_out_range)
+    -Wl,--wrap=vxc_clock_now_us -Wl,--wrap=usleep -Wl,--wrap=vxc_disk_write_back_range)
 vxc_test(storage state/store/spill LINK vxc_state vxc_lmdb
     -Wl,--wrap=mdb_txn_commit -Wl,--wrap=vxc_lmdb_spill)
 vxc_test(storage state/table/index LINK vxc_state)

@@ -123,7 +123,7 @@ static inline void commit_value(struct vxc_store *store, uint64_t number, size_t
     change.value = vxc_slice(value, size);
     commit_array(store, &change, 1, &meta);
     vxc_store_wait(store);
-    assert_true(vxc_store_collect(store));
+    assert_true(vxc_store_collect_finished_commit(store));
     free(value);
 }
 

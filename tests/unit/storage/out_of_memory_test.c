@@ -39,7 +39,7 @@ static int fill_log(struct log_world *w, struct vxc_log *log)
         const struct vxc_log_base base = {
             .index = ENTRIES / 2, .term = 1, .configuration = vxc_slice_of_string("conf")};
 
-        vxc_log_release(log, ENTRIES);
+        vxc_log_release_payloads(log, ENTRIES);
         rv = vxc_log_get(log, ENTRIES - 1, &entry, &err);
         rv = rv != 0 ? rv : compact_and_wait(log, &base, SEGMENT_SIZE, &err);
         rv = rv != 0 ? rv : vxc_log_truncate(log, ENTRIES, &err);
@@ -135,7 +135,7 @@ static void an_appended_entry_is_readable_after_any_allocation_failure(void **st
         has_failed = failing_heap_failures() > 0;
         failing_heap_arm(0, false);
         if (rv == 0 && vxc_log_durable_index(log) == 1) {
-            vxc_log_release(log, 1);
+            vxc_log_release_payloads(log, 1);
             assert_true(entry_is_right(log, 1));
         } else {
             assert_true(has_failed);

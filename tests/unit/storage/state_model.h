@@ -297,7 +297,7 @@ static inline void put_header(struct driver *d, size_t object)
     uint8_t body[24] = {0};
 
     vxc_row_key_begin(&key);
-    vxc_row_key_u64(&key, object + 1);
+    vxc_row_key_append_u64(&key, object + 1);
     vxc_store_u64(body, d->generations[object]);
     vxc_store_u64(body + 16, d->index);
     both_put(d, object_database(object), vxc_row_key_slice(&key), vxc_slice(body, sizeof body));
@@ -309,19 +309,19 @@ static inline void make_element_key(struct driver *d, size_t object, struct vxc_
 
     (void)snprintf(text, sizeof text, "key-%zu", random_below(&d->random, DRIVER_KEYS));
     vxc_row_key_begin(key);
-    vxc_row_key_u64(key, object + 1);
-    vxc_row_key_u64(key, d->generations[object]);
-    vxc_row_key_user(key, vxc_slice_of_string(text));
+    vxc_row_key_append_u64(key, object + 1);
+    vxc_row_key_append_u64(key, d->generations[object]);
+    vxc_row_key_append_user_key(key, vxc_slice_of_string(text));
 }
 
 static inline void make_plain_key(struct driver *d, enum vxc_database db, struct vxc_row_key *key)
 {
     vxc_row_key_begin(key);
     if (db == VXC_DB_DEADLINES) { /* a queue: mostly growing at the end */
-        vxc_row_key_u64(key, d->index / 8 + random_below(&d->random, 40));
+        vxc_row_key_append_u64(key, d->index / 8 + random_below(&d->random, 40));
     } else {
-        vxc_row_key_u8(key, (uint8_t)('a' + random_below(&d->random, 3)));
-        vxc_row_key_u64(key, random_below(&d->random, DRIVER_KEYS));
+        vxc_row_key_append_u8(key, (uint8_t)('a' + random_below(&d->random, 3)));
+        vxc_row_key_append_u64(key, random_below(&d->random, DRIVER_KEYS));
     }
 }
 
@@ -419,7 +419,7 @@ static inline void driver_finish_commit(struct driver *d)
 {
     while (vxc_table_has_frozen_batch(d->table)) {
         vxc_store_wait(d->store);
-        assert_true(vxc_store_collect(d->store));
+        assert_true(vxc_store_collect_finished_commit(d->store));
         driver_thaw(d);
     }
 }

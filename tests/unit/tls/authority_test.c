@@ -68,21 +68,21 @@ static void a_certificate_is_issued_and_renewed_by_name(void **state)
     struct vxc_tls_context *before = NULL;
 
     (void)state;
-    assert_int_equal(
-        vxc_tls_authority_issue(folder.path, "shop-app", &(struct vxc_tls_issue){.days = 30}, &err),
-        0);
+    assert_int_equal(vxc_tls_authority_issue(folder.path, "shop-app",
+                                             &(struct vxc_tls_issue_request){.days = 30}, &err),
+                     0);
     assert_int_equal(
         vxc_tls_context_create(folder_at(&folder, "shop-app"), VXC_TLS_CLIENT, &before, &err), 0);
-    assert_true(vxc_tls_context_is_current(before));
-    assert_true(vxc_tls_context_until_s(before) > (int64_t)time(NULL) + 29 * 24 * 3600);
-    assert_int_equal(
-        vxc_tls_authority_issue(folder.path, "shop-app", &(struct vxc_tls_issue){.days = 60}, &err),
-        0);
-    assert_false(vxc_tls_context_is_current(before));
+    assert_true(vxc_tls_context_files_are_unchanged(before));
+    assert_true(vxc_tls_context_expiry_unix_s(before) > (int64_t)time(NULL) + 29 * 24 * 3600);
+    assert_int_equal(vxc_tls_authority_issue(folder.path, "shop-app",
+                                             &(struct vxc_tls_issue_request){.days = 60}, &err),
+                     0);
+    assert_false(vxc_tls_context_files_are_unchanged(before));
     vxc_tls_context_free(before);
     assert_int_equal(open_as("shop-app", VXC_TLS_CLIENT), 0);
     assert_int_equal(vxc_tls_authority_issue(folder.path, "node.vxc.internal",
-                                             &(struct vxc_tls_issue){.days = 30}, &err),
+                                             &(struct vxc_tls_issue_request){.days = 30}, &err),
                      0);
     assert_int_equal(open_as("node", VXC_TLS_SERVER), 0);
 }
@@ -94,7 +94,7 @@ static void invalid_certificate_names_are_rejected(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         assert_int_equal(vxc_tls_authority_issue(folder.path, names[i],
-                                                 &(struct vxc_tls_issue){.days = 30}, &err),
+                                                 &(struct vxc_tls_issue_request){.days = 30}, &err),
                          VXC_EINVAL);
         says("not a valid certificate name");
     }
@@ -145,7 +145,7 @@ static void a_world_writable_key_is_rejected(void **state)
     assert_int_equal(chmod(folder_at(&folder, "node/tls.key"), 0644), 0);
     assert_int_equal(
         vxc_tls_context_create(folder_at(&folder, "node"), VXC_TLS_SERVER, &context, &err), 0);
-    assert_false(vxc_tls_context_key_is_private(context));
+    assert_false(vxc_tls_context_key_file_is_private(context));
     vxc_tls_context_free(context);
     assert_int_equal(chmod(folder_at(&folder, "node/tls.key"), 0666), 0);
     assert_int_equal(open_as("node", VXC_TLS_SERVER), VXC_EINVAL);
@@ -167,15 +167,19 @@ static void describe_lists_the_subject_and_issuer_of_certificates(void **state)
     char text[1000] = "";
 
     (void)state;
-    assert_int_equal(vxc_tls_describe(folder_at(&folder, "node"), text, note, &err), 0);
+    assert_int_equal(vxc_tls_describe_certificates(folder_at(&folder, "node"), text, note, &err),
+                     0);
     assert_non_null(strstr(text, "tls.crt=node.vxc.internal by vertx-cluster CA;"));
     assert_non_null(strstr(text, "ca.crt=vertx-cluster CA"));
     text[0] = '\0';
-    assert_int_equal(vxc_tls_describe(folder_at(&folder, "admin/tls.crt"), text, note, &err), 0);
+    assert_int_equal(
+        vxc_tls_describe_certificates(folder_at(&folder, "admin/tls.crt"), text, note, &err), 0);
     assert_string_equal(text, "tls.crt=admin.vxc.internal by vertx-cluster CA;");
-    assert_int_equal(vxc_tls_describe(folder_at(&folder, "none"), text, note, &err), VXC_ENOTFOUND);
-    assert_int_equal(vxc_tls_describe(folder_at(&folder, "node/tls.key"), text, note, &err),
-                     VXC_EINVAL);
+    assert_int_equal(vxc_tls_describe_certificates(folder_at(&folder, "none"), text, note, &err),
+                     VXC_ENOTFOUND);
+    assert_int_equal(
+        vxc_tls_describe_certificates(folder_at(&folder, "node/tls.key"), text, note, &err),
+        VXC_EINVAL);
 }
 
 int main(void)

@@ -90,7 +90,8 @@ static void run_server(const struct row *row)
         return;
     }
     p = connect_to(row, server, row->name);
-    expect(row, p.client_says == 0 ? "accept" : "reject", vxc_tls_stream_problem(p.client));
+    expect(row, p.client_says == 0 ? "accept" : "reject",
+           vxc_tls_stream_certificate_error(p.client));
     free_pair(&p);
     vxc_tls_context_free(server);
 }
@@ -100,7 +101,7 @@ static void verify_externally(const struct row *row, const struct vxc_tls_contex
                               struct vxc_tls_peer_certificate *shown)
 {
     struct vxc_tls_context *client = must_open(row, VXC_TLS_CLIENT);
-    SSL *ssl = vxc_tls_external_create(server);
+    SSL *ssl = vxc_tls_external_create_ssl(server);
     struct pair p = {0};
     uint8_t bytes[16384];
     int size;
@@ -117,7 +118,7 @@ static void verify_externally(const struct row *row, const struct vxc_tls_contex
         }
     }
     assert_true(SSL_is_init_finished(ssl));
-    assert_true(vxc_tls_external_verify(server, ssl, shown));
+    assert_true(vxc_tls_external_verify_client(server, ssl, shown));
     SSL_free(ssl);
     free_pair(&p);
     vxc_tls_context_free(client);
@@ -127,13 +128,13 @@ static void run_client(const struct row *row)
 {
     struct vxc_tls_context *server = must_open(row, VXC_TLS_SERVER);
     struct pair p = connect_to(row, server, VXC_TLS_NODE_NAME);
-    const char *problem = vxc_tls_stream_problem(p.server);
+    const char *problem = vxc_tls_stream_certificate_error(p.server);
     struct vxc_tls_peer_certificate shown = {.key = ""};
     char key[VXC_TLS_FINGERPRINT_TEXT_SIZE];
     char names[256];
 
     assert_int_equal(p.server_says, 0);
-    vxc_tls_stream_names(p.server, names, sizeof names);
+    vxc_tls_stream_peer_names(p.server, names, sizeof names);
     expect(row, problem[0] == '\0' && strcmp(names, row->name) == 0 ? "accept" : "reject", problem);
     verify_externally(row, server, &shown);
     expect(row,
@@ -174,7 +175,7 @@ static void run_reload(const struct row *row)
     assert_true((rv == 0) == (next != NULL));
     assert_true(rv == 0 || strstr(err.text, row->id) != NULL); /* it names the file */
     if (rv != 0 && !is_node) { /* a denied client tries any issuer, but nothing invalid */
-        vxc_tls_context_mark_denied(current);
+        vxc_tls_context_note_server_denial(current);
         assert_true((vxc_tls_context_reload(current, &next, NULL) == 0) ==
                     (strstr(err.text, "the chain is incomplete") != NULL));
     }
@@ -285,8 +286,8 @@ static void peer_certificates_are_verified_except_for_expiry(void **state)
         assert_int_equal(vxc_tls_stream_create(dialer, NULL, &p.client, NULL), 0);
         assert_int_equal(vxc_tls_stream_create(server, NULL, &p.server, NULL), 0);
         shake(&p);
-        assert_null(vxc_tls_stream_node_problem(p.client));
-        if ((vxc_tls_stream_node_problem(p.server) == NULL) != cases[i].is_node) {
+        assert_null(vxc_tls_stream_node_certificate_error(p.client));
+        if ((vxc_tls_stream_node_certificate_error(p.server) == NULL) != cases[i].is_node) {
             fail_msg("%s is %s", cases[i].id, cases[i].is_node ? "no node" : "a node");
         }
         free_pair(&p);

@@ -13,7 +13,7 @@
 
 static enum vxc_tls_detection look(const void *bytes, size_t size)
 {
-    return vxc_tls_detect(vxc_slice(bytes, size));
+    return vxc_tls_detect_client_hello(vxc_slice(bytes, size));
 }
 
 /* The last column of a line: the whole frame as hex. */
@@ -106,7 +106,7 @@ static void only_bytes_of_complete_tls_records_are_counted(void **state)
 
     (void)state;
     for (size_t size = 0; size <= sizeof bytes; size++) {
-        assert_int_equal(vxc_tls_whole_records(vxc_slice(bytes, size)), whole[size]);
+        assert_int_equal(vxc_tls_complete_records_size(vxc_slice(bytes, size)), whole[size]);
     }
 }
 

@@ -88,12 +88,12 @@ static void a_mutual_tls_stream_carries_data_in_both_directions(void **state)
     (void)state;
     assert_int_equal(p.client_says, 0);
     assert_int_equal(p.server_says, 0);
-    assert_true(vxc_tls_stream_has_peer(p.server));
-    assert_string_equal(vxc_tls_stream_problem(p.server), "");
-    vxc_tls_stream_names(p.server, names, sizeof names);
+    assert_true(vxc_tls_stream_has_peer_certificate(p.server));
+    assert_string_equal(vxc_tls_stream_certificate_error(p.server), "");
+    vxc_tls_stream_peer_names(p.server, names, sizeof names);
     assert_string_equal(names, "client.vxc.internal");
-    assert_true(vxc_tls_stream_binding(p.client, one));
-    assert_true(vxc_tls_stream_binding(p.server, other));
+    assert_true(vxc_tls_stream_channel_binding(p.client, one));
+    assert_true(vxc_tls_stream_channel_binding(p.server, other));
     assert_memory_equal(one, other, sizeof one);
     for (size_t size = 1; size < 300000; size = size * 5 + 1) {
         carry(p.client, p.server, size, 1 + size / 3);
@@ -110,8 +110,8 @@ static void a_client_needs_no_certificate(void **state)
     (void)state;
     assert_int_equal(p.client_says, 0);
     assert_int_equal(p.server_says, 0);
-    assert_false(vxc_tls_stream_has_peer(p.server));
-    assert_string_equal(vxc_tls_stream_problem(p.server), "");
+    assert_false(vxc_tls_stream_has_peer_certificate(p.server));
+    assert_string_equal(vxc_tls_stream_certificate_error(p.server), "");
     free_pair(&p);
 }
 
@@ -121,7 +121,7 @@ static void a_node_certificate_with_the_wrong_name_is_rejected(void **state)
 
     (void)state;
     assert_int_equal(p.client_says, VXC_EPROTO);
-    assert_string_equal(vxc_tls_stream_problem(p.client),
+    assert_string_equal(vxc_tls_stream_certificate_error(p.client),
                         "the certificate admin.vxc.internal is not valid for node.vxc.internal");
     free_pair(&p);
     p = pair_of("client", "admin", NULL); /* between nodes certificates are not judged */
@@ -151,7 +151,7 @@ static void an_unknown_client_ca_is_reported_without_failing_the_handshake(void 
     assert_int_equal(p.client_says, 0);
     assert_int_equal(p.server_says, 0);
     assert_string_equal(
-        vxc_tls_stream_problem(p.server),
+        vxc_tls_stream_certificate_error(p.server),
         "the certificate client.vxc.internal was issued by a CA that is not in ca.crt");
     free_pair(&p);
     folder_remove(other.path);
@@ -163,22 +163,24 @@ static void an_expired_certificate_is_reported_with_its_name_and_date(void **sta
     struct pair p;
 
     (void)state;
-    assert_int_equal(
-        vxc_tls_authority_issue(folder.path, "client", &(struct vxc_tls_issue){.days = 0}, &err),
-        0);
+    assert_int_equal(vxc_tls_authority_issue(folder.path, "client",
+                                             &(struct vxc_tls_issue_request){.days = 0}, &err),
+                     0);
     p = pair_of("client", "node", VXC_TLS_NODE_NAME);
     assert_int_equal(p.client_says, 0);
     assert_int_equal(p.server_says, 0);
-    assert_non_null(strstr(vxc_tls_stream_problem(p.server),
+    assert_non_null(strstr(vxc_tls_stream_certificate_error(p.server),
                            "the certificate client.vxc.internal expired on 2"));
-    assert_non_null(strstr(vxc_tls_stream_problem(p.server), "the local time is 2"));
+    assert_non_null(strstr(vxc_tls_stream_certificate_error(p.server), "the local time is 2"));
     free_pair(&p);
 
-    assert_int_equal(
-        vxc_tls_authority_issue(folder.path, "node", &(struct vxc_tls_issue){.days = 0}, &err), 0);
+    assert_int_equal(vxc_tls_authority_issue(folder.path, "node",
+                                             &(struct vxc_tls_issue_request){.days = 0}, &err),
+                     0);
     p = pair_of("client", "node", VXC_TLS_NODE_NAME);
     assert_int_equal(p.client_says, VXC_EPROTO);
-    assert_non_null(strstr(vxc_tls_stream_problem(p.client), "node.vxc.internal expired on"));
+    assert_non_null(
+        strstr(vxc_tls_stream_certificate_error(p.client), "node.vxc.internal expired on"));
     free_pair(&p);
     p = pair_of("node", "node", NULL); /* members of a cluster do not mind */
     assert_int_equal(p.client_says, 0);
@@ -210,7 +212,7 @@ static void a_plaintext_server_fails_the_handshake_with_a_clear_error(void **sta
     (void)state;
     assert_int_equal(vxc_tls_handshake(client, &in, &out, &err), VXC_EPROTO);
     assert_string_equal(err.text, "the remote side does not use TLS");
-    assert_int_equal(vxc_tls_detect(vxc_buffer_slice(&out)), VXC_TLS_IS_HELLO);
+    assert_int_equal(vxc_tls_detect_client_hello(vxc_buffer_slice(&out)), VXC_TLS_IS_HELLO);
     vxc_tls_stream_free(client);
 
     client = stream_of("client", VXC_TLS_CLIENT, VXC_TLS_NODE_NAME);

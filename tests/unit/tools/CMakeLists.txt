@@ -11,7 +11,7 @@ vxc_test(tools redact LINK vxc_cli)
 vxc_test(tools metrics LINK vxc_node)
 target_compile_definitions(tools_metrics_test PRIVATE
     MONITORING_PAGE="${PROJECT_SOURCE_DIR}/docs/operators/monitoring.md")
-vxc_test(tools server LINK vxc_admin -Wl,--wrap=vxc_tls_external_create)
+vxc_test(tools server LINK vxc_admin -Wl,--wrap=vxc_tls_external_create_ssl)
 vxc_test(tools page_text LINK vxc_page)
 vxc_test(tools shell_words SOAK LINK vxc_cli)
 vxc_test(tools history LINK vxc_cli -Wl,--wrap=flock)

@@ -12,7 +12,7 @@
 static void every_command_is_found_by_name_and_fully_defined(void **state)
 {
     (void)state;
-    for (const struct vxc_family *f = vxc_families; f->name != NULL; f++) {
+    for (const struct vxc_command_family *f = vxc_families; f->name != NULL; f++) {
         assert_ptr_equal(vxc_family_find(f->name), f);
         assert_non_null(f->commands[0].name);
         for (const struct vxc_cli_command *c = f->commands; c->name != NULL; c++) {
@@ -29,7 +29,7 @@ static void every_command_is_found_by_name_and_fully_defined(void **state)
 static void each_argument_of_a_simple_command_maps_to_a_request_field(void **state)
 {
     (void)state;
-    for (const struct vxc_family *f = vxc_families; f->name != NULL; f++) {
+    for (const struct vxc_command_family *f = vxc_families; f->name != NULL; f++) {
         for (const struct vxc_cli_command *c = f->commands; c->name != NULL; c++) {
             if (c->run != NULL) {
                 continue;
@@ -59,7 +59,7 @@ static void option_names_and_letters_are_unique(void **state)
 static void command_families_are_sorted_by_group(void **state)
 {
     (void)state;
-    for (const struct vxc_family *f = vxc_families + 1; f->name != NULL; f++) {
+    for (const struct vxc_command_family *f = vxc_families + 1; f->name != NULL; f++) {
         assert_in_range(f->group, f[-1].group, f[-1].group + 1);
     }
 }
@@ -67,10 +67,10 @@ static void command_families_are_sorted_by_group(void **state)
 static void a_command_describes_only_options_that_it_accepts(void **state)
 {
     (void)state;
-    for (const struct vxc_family *f = vxc_families; f->name != NULL; f++) {
+    for (const struct vxc_command_family *f = vxc_families; f->name != NULL; f++) {
         for (const struct vxc_cli_command *c = f->commands; c->name != NULL; c++) {
             for (size_t id = 0; id < VXC_OPTIONS_COUNT; id++) {
-                assert_true(!vxc_help_lists(c, id) || vxc_command_accepts(c, id));
+                assert_true(!vxc_help_lists_option(c, id) || vxc_command_accepts(c, id));
             }
         }
     }
@@ -122,7 +122,7 @@ static bool shows_command(const char *example, const struct vxc_cli_command *com
 static void every_command_has_a_valid_example(void **state)
 {
     (void)state;
-    for (const struct vxc_family *f = vxc_families; f->name != NULL; f++) {
+    for (const struct vxc_command_family *f = vxc_families; f->name != NULL; f++) {
         for (const struct vxc_cli_command *c = f->commands; c->name != NULL; c++) {
             if (c->example == NULL || !shows_command(c->example, c)) {
                 fail_msg("no example of vxc %s %s", f->name, c->name);

@@ -26,7 +26,7 @@ static struct vxc_message request_of(struct vxc_load_ops *ops, uint64_t nth, str
 
     vxc_buffer_clear(out);
     assert_int_equal(vxc_buffer_reserve(out, vxc_load_request_size_max(ops->options)), 0);
-    vxc_load_put_request(ops, 3, nth, (uint32_t)nth + 9, out);
+    vxc_load_append_request(ops, 3, nth, (uint32_t)nth + 9, out);
     assert_int_equal(vxc_frame_decode(vxc_buffer_slice(out), VXC_FRAME_SIZE_MAX, frame, &need), 0);
     assert_int_equal(frame->size, out->size);
     assert_int_equal(frame->request_id, nth + 9);

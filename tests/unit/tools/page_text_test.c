@@ -9,7 +9,7 @@
 
 static void expect(const char *name, size_t size, const char *shown)
 {
-    json_t *text = page_text(vxc_bytes(name, size));
+    json_t *text = web_ui_name_to_json(vxc_bytes(name, size));
 
     assert_non_null(text);
     assert_int_equal(json_string_length(text), strlen(shown));
@@ -31,16 +31,16 @@ static void invalid_utf8_is_shown_as_hex_escapes(void **state)
 
 static void long_text_is_truncated_at_a_character_boundary(void **state)
 {
-    static char name[65536], shown[PAGE_TEXT_MAX + 8];
+    static char name[65536], shown[WEB_UI_TEXT_MAX + 8];
 
     (void)state;
     memset(name, 'x', sizeof name);
-    memcpy(name + PAGE_TEXT_MAX - 1, "€", 3);
-    memset(shown, 'x', PAGE_TEXT_MAX - 1);
-    (void)strcpy(shown + PAGE_TEXT_MAX - 1, "€…");
+    memcpy(name + WEB_UI_TEXT_MAX - 1, "€", 3);
+    memset(shown, 'x', WEB_UI_TEXT_MAX - 1);
+    (void)strcpy(shown + WEB_UI_TEXT_MAX - 1, "€…");
     expect(name, sizeof name, shown);
-    shown[PAGE_TEXT_MAX - 1] = '\0';
-    expect(name, PAGE_TEXT_MAX - 1, shown);
+    shown[WEB_UI_TEXT_MAX - 1] = '\0';
+    expect(name, WEB_UI_TEXT_MAX - 1, shown);
 }
 
 int main(void)

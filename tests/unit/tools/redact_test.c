@@ -25,7 +25,7 @@ static void every_corrupt_row_error_has_the_key_in_a_field(void **state)
                                               value, &body, &err),
                          VXC_ECORRUPT);
         assert_non_null(strstr(err.text, "key " VXC_ERROR_KEY_FIELD "private\\20\\22key\\22"));
-        err.text[vxc_redact_prefix_size(err.text, strlen(err.text))] = '\0';
+        err.text[vxc_redact_safe_prefix_size(err.text, strlen(err.text))] = '\0';
         assert_non_null(strstr(err.text, "maps"));
         assert_null(strstr(err.text, "private"));
     }

@@ -29,11 +29,11 @@ static char large[LARGE_SIZE];
 static atomic_uint served, failed_accepts;
 static atomic_bool tls_has_no_memory;
 
-struct ssl_st *__real_vxc_tls_external_create(const struct vxc_tls_context *context);
-struct ssl_st *__wrap_vxc_tls_external_create(const struct vxc_tls_context *context);
-struct ssl_st *__wrap_vxc_tls_external_create(const struct vxc_tls_context *context)
+struct ssl_st *__real_vxc_tls_external_create_ssl(const struct vxc_tls_context *context);
+struct ssl_st *__wrap_vxc_tls_external_create_ssl(const struct vxc_tls_context *context);
+struct ssl_st *__wrap_vxc_tls_external_create_ssl(const struct vxc_tls_context *context)
 {
-    return tls_has_no_memory ? NULL : __real_vxc_tls_external_create(context);
+    return tls_has_no_memory ? NULL : __real_vxc_tls_external_create_ssl(context);
 }
 
 /* Replaces libc's function for libevent, to count its failures. */
@@ -208,15 +208,15 @@ static void a_request_cannot_take_unlimited_memory(void **state)
 
 static void the_oldest_silent_connection_is_evicted(void **state)
 {
-    int fds[VISITORS_MAX + 1];
+    int fds[ADMIN_CONNECTIONS_MAX + 1];
 
     (void)state;
     start(NULL, NEVER_MS, NEVER_MS);
-    for (unsigned i = 0; i <= VISITORS_MAX; i++) {
+    for (unsigned i = 0; i <= ADMIN_CONNECTIONS_MAX; i++) {
         fds[i] = connect_and_put(open_client(), "");
     }
     (void)expect_close(fds[0]);
-    for (unsigned i = 1; i <= VISITORS_MAX; i++) {
+    for (unsigned i = 1; i <= ADMIN_CONNECTIONS_MAX; i++) {
         assert_true(put(fds[i], REQUEST));
         expect_status(fds[i], "200");
         assert_int_equal(close(fds[i]), 0);

@@ -85,7 +85,7 @@ static void check_hint(const char *line, const char *expected)
     struct vxc_words words;
 
     (void)vxc_words_split(line, &words);
-    assert_string_equal(vxc_hint_find(&words), expected);
+    assert_string_equal(vxc_remaining_arguments_hint(&words), expected);
     vxc_words_free(&words);
 }
 

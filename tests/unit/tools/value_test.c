@@ -112,7 +112,8 @@ static void assert_keys(const char *typed, const char *expected)
     struct vxc_buffer key = {0};
     char all[256] = "";
 
-    for (unsigned at = 0; vxc_value_next_key(vxc_slice_of_string(typed), true, &at, &key);) {
+    for (unsigned at = 0;
+         vxc_value_next_candidate_key(vxc_slice_of_string(typed), true, &at, &key);) {
         const size_t used = strlen(all);
 
         (void)snprintf(all + used, sizeof all - used, "%.*s ", (int)key.size, (char *)key.data);

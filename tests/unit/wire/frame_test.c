@@ -301,7 +301,7 @@ static void a_frame_with_an_external_payload_part_equals_the_contiguous_one(void
     hole_at = around.size;
     assert_int_equal(vxc_buffer_append(&around, payload + split + 3, sizeof payload - split - 3),
                      0);
-    assert_int_equal(vxc_frame_finish_around(&around, at, hole, hole_at), 0);
+    assert_int_equal(vxc_frame_finish_with_borrowed_bytes(&around, at, hole, hole_at), 0);
     assert_int_equal(vxc_buffer_append(&filled, around.data, hole_at), 0);
     assert_int_equal(vxc_buffer_append(&filled, hole.data, hole.size), 0);
     assert_int_equal(vxc_buffer_append(&filled, around.data + hole_at, around.size - hole_at), 0);
@@ -309,9 +309,9 @@ static void a_frame_with_an_external_payload_part_equals_the_contiguous_one(void
     assert_memory_equal(filled.data, whole.data, whole.size);
     /* Too large with what is in the hole: taken back. */
     at = vxc_frame_begin(&around, VXC_FRAME_REQUEST, 130, 7);
-    assert_int_equal(
-        vxc_frame_finish_around(&around, at, vxc_slice(payload, VXC_FRAME_SIZE_MAX), around.size),
-        VXC_ETOOBIG);
+    assert_int_equal(vxc_frame_finish_with_borrowed_bytes(
+                         &around, at, vxc_slice(payload, VXC_FRAME_SIZE_MAX), around.size),
+                     VXC_ETOOBIG);
     assert_int_equal(around.size, at);
     vxc_buffer_free(&whole);
     vxc_buffer_free(&around);
@@ -327,7 +327,7 @@ static void sealing_a_frame_sets_its_request_id_and_checksum(void **state)
     (void)state;
     out.data[out.size - 1] = 'l'; /* another key */
     assert_int_equal(decode(vxc_buffer_slice(&out), &frame, &need), VXC_ECRC);
-    vxc_frame_seal(out.data, 8);
+    vxc_frame_rewrite_request_id(out.data, 8);
     assert_int_equal(decode(vxc_buffer_slice(&out), &frame, &need), 0);
     assert_int_equal(frame.request_id, 8);
     assert_int_equal(frame.payload.data[frame.payload.size - 1], 'l');

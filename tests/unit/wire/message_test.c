@@ -230,11 +230,11 @@ static void lists_are_walked_item_by_item(void **state)
     assert_int_equal(vxc_message_decode(VXC_KIND_LEGACY_ENTRIES_REPLY,
                                         S("\0\1\0\0\0\1\0\0\0k\2\0\0\0\1\0\0\0v\1\0\0\0w"), &m),
                      0);
-    assert_true(vxc_list_next_multi(&m.legacy_entries_reply.entries, &a, &items));
+    assert_true(vxc_list_next_multimap_entry(&m.legacy_entries_reply.entries, &a, &items));
     assert_int_equal(items.count, 2);
     assert_true(vxc_list_next_item(&items, &b) && vxc_slice_equal(b, S("v")));
     assert_true(vxc_list_next_item(&items, &b) && vxc_slice_equal(b, S("w")));
-    assert_false(vxc_list_next_multi(&m.legacy_entries_reply.entries, &a, &items));
+    assert_false(vxc_list_next_multimap_entry(&m.legacy_entries_reply.entries, &a, &items));
 
     assert_int_equal(vxc_message_decode(VXC_KIND_TRANSACTION, S("\1\0\0\0\202\0\1\0\0\0x"), &m), 0);
     assert_true(vxc_list_next_message(&m.transaction.compares, &kind, &a));
@@ -356,20 +356,20 @@ static void zero_copy_encoding_of_a_field_matches_normal_encoding(void **state)
     m.map_replace_if = (struct vxc_msg_map_replace_if){
         .map = S("map"), .key = S("key"), .expected = S("old"), .value = hole, .ttl_ms = 77};
     assert_int_equal(vxc_message_encode(&m, &whole), 0);
-    assert_int_equal(vxc_message_encode_around(&m, hole, &around, &at), 0);
+    assert_int_equal(vxc_message_encode_with_borrowed_field(&m, hole, &around, &at), 0);
     assert_int_equal(around.size + hole.size, whole.size);
     assert_int_equal(vxc_buffer_append(&filled, around.data, at), 0);
     assert_int_equal(vxc_buffer_append(&filled, hole.data, hole.size), 0);
     assert_int_equal(vxc_buffer_append(&filled, around.data + at, around.size - at), 0);
     assert_memory_equal(filled.data, whole.data, whole.size);
     /* Equal bytes elsewhere are not the hole; a message without the field has none. */
-    assert_int_equal(
-        vxc_message_encode_around(&m, vxc_slice(hole.data + 1, hole.size - 1), &around, &at),
-        VXC_EINVAL);
+    assert_int_equal(vxc_message_encode_with_borrowed_field(
+                         &m, vxc_slice(hole.data + 1, hole.size - 1), &around, &at),
+                     VXC_EINVAL);
     m.kind = VXC_KIND_STATUS;
-    assert_int_equal(vxc_message_encode_around(&m, hole, &around, &at), VXC_EINVAL);
+    assert_int_equal(vxc_message_encode_with_borrowed_field(&m, hole, &around, &at), VXC_EINVAL);
     m.kind = 9999;
-    assert_int_equal(vxc_message_encode_around(&m, hole, &around, &at), VXC_EKIND);
+    assert_int_equal(vxc_message_encode_with_borrowed_field(&m, hole, &around, &at), VXC_EKIND);
     assert_int_equal(around.size + hole.size, whole.size);
     vxc_buffer_free(&whole);
     vxc_buffer_free(&around);

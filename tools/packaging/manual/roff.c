@@ -189,10 +189,10 @@ void roff_exit_statuses(FILE *page, const char *program)
 {
     roff_section(page, "EXIT STATUS");
     for (size_t i = 0; i < vxc_catalogue_count; i++) {
-        const struct vxc_explanation *e = &vxc_catalogue[i];
+        const struct vxc_catalogue_entry *e = &vxc_catalogue[i];
         char number[16];
 
-        if (e->topic == VXC_TOPIC_EXIT && strcmp(e->name, program) == 0) {
+        if (e->kind == VXC_CATALOGUE_EXIT && strcmp(e->name, program) == 0) {
             (void)snprintf(number, sizeof number, "%d", e->number);
             roff_term(page, number, NULL, e->meaning);
         }

@@ -18,7 +18,7 @@ static void put_options(FILE *page, const struct vxc_cli_command *command)
         const struct vxc_option *option = &vxc_options[i];
         char names[TEXT_MAX];
 
-        if (!vxc_help_lists(command, i)) {
+        if (!vxc_help_lists_option(command, i)) {
             continue;
         }
         if (option->letter != 0) {
@@ -37,7 +37,7 @@ static void put_description(FILE *page, const struct vxc_cli_command *command)
 {
     char sentence[TEXT_MAX];
 
-    vxc_help_sentence(sentence, sizeof sentence, command);
+    vxc_help_summary_sentence(sentence, sizeof sentence, command);
     roff_paragraph(page, sentence);
     if (command->details != NULL) {
         roff_paragraph(page, command->details);
@@ -47,7 +47,7 @@ static void put_description(FILE *page, const struct vxc_cli_command *command)
     }
 }
 
-static void put_only_command(FILE *page, const struct vxc_cli_command *command)
+static void put_single_command_sections(FILE *page, const struct vxc_cli_command *command)
 {
     roff_section(page, "DESCRIPTION");
     put_description(page, command);
@@ -62,7 +62,7 @@ static void put_only_command(FILE *page, const struct vxc_cli_command *command)
     }
 }
 
-static void put_commands(FILE *page, const struct vxc_family *family)
+static void put_commands(FILE *page, const struct vxc_command_family *family)
 {
     char text[TEXT_MAX];
 
@@ -86,7 +86,7 @@ static void put_commands(FILE *page, const struct vxc_family *family)
     roff_paragraph(page, "See vxc(1).");
 }
 
-static void write_family_page(const struct roff *r, const struct vxc_family *family)
+static void write_family_page(const struct roff *r, const struct vxc_command_family *family)
 {
     static const char *const others[] = {"vxc(1)", "vxcd(8)", NULL};
     char text[TEXT_MAX];
@@ -101,7 +101,7 @@ static void write_family_page(const struct roff *r, const struct vxc_family *fam
         roff_line(page, text);
     }
     if (family->commands[0].name[0] == '\0') {
-        put_only_command(page, &family->commands[0]);
+        put_single_command_sections(page, &family->commands[0]);
     } else {
         put_commands(page, family);
     }
@@ -137,7 +137,7 @@ static void put_families(FILE *page)
     char text[TEXT_MAX];
 
     roff_section(page, "COMMANDS");
-    for (const struct vxc_family *f = vxc_families; f->name != NULL; f++) {
+    for (const struct vxc_command_family *f = vxc_families; f->name != NULL; f++) {
         if (f == vxc_families || f->group != f[-1].group) {
             const char *title = vxc_group_titles[f->group];
 
@@ -187,7 +187,7 @@ int main(int argc, char **argv)
     const struct roff r = {.dir = argv[1], .version = argv[2], .date = argv[3]};
 
     write_program_page(&r);
-    for (const struct vxc_family *f = vxc_families; f->name != NULL; f++) {
+    for (const struct vxc_command_family *f = vxc_families; f->name != NULL; f++) {
         write_family_page(&r, f);
     }
     return VXC_EXIT_DONE;

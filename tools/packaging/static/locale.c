@@ -25,7 +25,7 @@ static bool ends_with(const char *text, const char *suffix)
 }
 
 /* After a failure, glibc tries the host's C.utf8, and otherwise keeps the locale "C". */
-static int open_embedded(void)
+static int open_embedded_locale(void)
 {
     const ssize_t size = vxc_ctype_end - vxc_ctype;
     struct rlimit limit;
@@ -58,7 +58,7 @@ int __wrap___open_nocancel(const char *path, int flags, ...)
         mode = va_arg(arguments, mode_t);
         va_end(arguments);
     } else if (ends_with(path, "/C.UTF-8/LC_CTYPE")) {
-        return open_embedded();
+        return open_embedded_locale();
     } else if (ends_with(path, "/locale-archive") || ends_with(path, "/gconv-modules.cache")) {
         /* hide the host's files, which would take precedence; the UTF-8 converter is built in */
         errno = ENOENT;

@@ -13,7 +13,7 @@ VXC_EMBED(vxc_dumb, DUMB_FILE);
 
 /* Returns a TERMINFO value that contains the compiled description (terminfo(5)). The caller frees
  * it. */
-static char *encode(const unsigned char *entry, const unsigned char *end)
+static char *encode_terminfo_as_hex(const unsigned char *entry, const unsigned char *end)
 {
     static const char prefix[] = "hex:";
     char *text = malloc(sizeof prefix + 2 * (size_t)(end - entry));
@@ -34,7 +34,8 @@ int __wrap_tgetent(char *buffer, const char *name)
 
     if (rc != 1) {
         const bool dumb = strcmp(name, "dumb") == 0;
-        char *entry = dumb ? encode(vxc_dumb, vxc_dumb_end) : encode(vxc_xterm, vxc_xterm_end);
+        char *entry = dumb ? encode_terminfo_as_hex(vxc_dumb, vxc_dumb_end)
+                           : encode_terminfo_as_hex(vxc_xterm, vxc_xterm_end);
         /* stays valid: glibc never frees a replaced value */
         const char *before = getenv("TERMINFO");
 

@@ -23,7 +23,7 @@ static int list_rows(struct vxc_cli *cli)
     struct vxc_request request = vxc_request(VXC_CALL_NODE_LIST);
 
     vxc_out_begin(&cli->out, columns);
-    const int rv = vxc_cli_pages(cli, &request, on_node);
+    const int rv = vxc_cli_for_each_row(cli, &request, on_node);
     if (rv == 0 || cli->out.rows > 0) {
         vxc_out_end(&cli->out);
     }
@@ -71,17 +71,17 @@ static int run_join(struct vxc_cli *cli)
     uint32_t lease_ms;
     int signals = -1;
     int signal_number;
-    int rv = vxc_cli_lease(cli, &lease_ms);
+    int rv = vxc_cli_parse_lease(cli, &lease_ms);
 
     request.key = vxc_text(cli->argv[0]);
     if (cli->value[VXC_OPTION_INFO] != NULL) {
         request.value = vxc_text(cli->value[VXC_OPTION_INFO]);
     }
     if (rv == 0) {
-        rv = vxc_cli_signals(cli, 0, &signals);
+        rv = vxc_cli_open_signal_fd(cli, 0, &signals);
     }
     if (rv == 0) {
-        rv = vxc_cli_session(cli, lease_ms);
+        rv = vxc_cli_open_session(cli, lease_ms);
     }
     if (rv == 0) {
         rv = vxc_cli_call(cli, &request, &reply);

@@ -25,7 +25,7 @@ static int list_registrations(struct vxc_cli *cli)
     request.name = vxc_text(cli->argv[0]);
     vxc_out_begin(&cli->out, columns);
     cli->out.truncates_last_column = true;
-    const int rv = vxc_cli_pages(cli, &request, on_registration);
+    const int rv = vxc_cli_for_each_row(cli, &request, on_registration);
     if (rv != 0) {
         return rv;
     }

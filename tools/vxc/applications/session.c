@@ -31,7 +31,7 @@ static const char *const *session_columns(const struct vxc_out *out)
 
 /* Finds the namespace to filter by; NULL = none. Only operators need this: the server filters for
  * other users. Older servers do not report a session's namespace. */
-static int find_filter(struct vxc_cli *cli, const char **filter)
+static int find_namespace_filter(struct vxc_cli *cli, const char **filter)
 {
     uint64_t format = 0;
     int rv;
@@ -82,7 +82,7 @@ static void show_session(struct vxc_out *out, const struct vxc_msg_session_info 
     vxc_out_end_row(out);
 }
 
-struct listing {
+struct session_listing {
     const char *filter;
     uint64_t hidden; /* sessions of other namespaces */
 };
@@ -90,7 +90,7 @@ struct listing {
 static bool on_session(struct vxc_cli *cli, void *data, struct vxc_bytes first,
                        struct vxc_bytes second)
 {
-    struct listing *listing = data;
+    struct session_listing *listing = data;
     struct vxc_message m;
 
     if (vxc_message_decode(VXC_KIND_SESSION_INFO, vxc_slice_of(second.size > 0 ? second : first),
@@ -109,8 +109,8 @@ static bool on_session(struct vxc_cli *cli, void *data, struct vxc_bytes first,
 static int run_session_list(struct vxc_cli *cli)
 {
     struct vxc_request request = vxc_request(VXC_CALL_SESSION_LIST);
-    struct listing listing = {.hidden = 0};
-    int rv = find_filter(cli, &listing.filter);
+    struct session_listing listing = {.hidden = 0};
+    int rv = find_namespace_filter(cli, &listing.filter);
 
     if (rv != 0) {
         return rv;
@@ -120,7 +120,7 @@ static int run_session_list(struct vxc_cli *cli)
     if (rv == 0 || cli->out.rows > 0) {
         vxc_out_end(&cli->out);
     }
-    if (listing.hidden > 0 && vxc_cli_explicit(cli, VXC_OPTION_NAMESPACE) == NULL) {
+    if (listing.hidden > 0 && vxc_cli_explicit_option(cli, VXC_OPTION_NAMESPACE) == NULL) {
         vxc_cli_print_message(cli,
                               "sessions of other namespaces are not shown; show all with -n '*'");
     } else if (rv == 0 && cli->out.rows == 0 && vxc_out_is_interactive(&cli->out)) {
@@ -144,7 +144,7 @@ static int find_session(struct vxc_cli *cli, struct vxc_message *m)
                             "\"%s\" is not a valid session id (see vxc session list)",
                             cli->argv[0]);
     }
-    rv = find_filter(cli, &filter);
+    rv = find_namespace_filter(cli, &filter);
     rv = rv != 0 ? rv : vxc_cli_call(cli, &request, &reply);
     if (rv == 0 && !reply.found && vxc_out_is_interactive(&cli->out)) {
         vxc_cli_print_message(cli, "no such session (see vxc session list)");
@@ -175,7 +175,7 @@ static int run_session_get(struct vxc_cli *cli)
     return rv;
 }
 
-static void preview_name(const char *label, struct vxc_slice name)
+static void print_labeled_name(const char *label, struct vxc_slice name)
 {
     struct vxc_buffer text = {0};
 
@@ -206,7 +206,7 @@ static void preview_locks(struct vxc_cli *cli, uint64_t session, uint64_t held)
         request.cursor = rv == 0 ? reply.next : vxc_bytes(NULL, 0);
         for (; rv == 0 && shown < PREVIEW_LOCKS_MAX && vxc_rows_next(&reply.rows, &name, &record);
              shown++) {
-            preview_name("  lock ", vxc_slice_of(name));
+            print_labeled_name("  lock ", vxc_slice_of(name));
         }
     } while (request.cursor.data != NULL && shown < vxc_min_u64(held, PREVIEW_LOCKS_MAX));
     vxc_reply_free(&previous);
@@ -218,15 +218,15 @@ static int preview_expiry(struct vxc_cli *cli)
     struct vxc_process_text text;
     struct vxc_message m = {0};
     bool namespace_missing;
-    int rv = vxc_namespace_enter(cli, &namespace_missing);
+    int rv = vxc_namespace_apply_option(cli, &namespace_missing);
 
     rv = rv != 0 ? rv : namespace_missing ? VXC_EXIT_FALSE : find_session(cli, &m);
     if (rv != 0) {
         return rv;
     }
     s = &m.session_info;
-    preview_name("The session belongs to ",
-                 vxc_process_format(VXC_PROCESS_OF_FIELDS(s), s->name, &text));
+    print_labeled_name("The session belongs to ",
+                       vxc_process_format(VXC_PROCESS_OF_FIELDS(s), s->name, &text));
     (void)fprintf(stderr,
                   "It loses its locks (%" PRIu64 "), queued lock requests (%" PRIu64
                   "), registrations (%" PRIu64 ") and watches (%" PRIu64 ").\n",
@@ -248,7 +248,7 @@ static int run_session_expire(struct vxc_cli *cli)
     struct vxc_message m;
     const int rv = cli->value[VXC_OPTION_NAMESPACE] != NULL ? find_session(cli, &m) : 0;
 
-    return rv != 0 ? rv : vxc_cli_run_simple(cli);
+    return rv != 0 ? rv : vxc_cli_run_single_request(cli);
 }
 
 const struct vxc_cli_command vxc_session_commands[] = {

@@ -52,12 +52,12 @@ static void put_finding(struct vxc_buffer *out, const struct vxc_finding *f)
     (void)vxc_text_escape(out, vxc_slice_of_string(line.text));
 }
 
-static struct perf_data measure(const struct vxc_diagnosis *d)
+static struct perf_data collect_perf_data(const struct vxc_diagnosis *d)
 {
     const struct vxc_status *source = d->topology.source;
     struct perf_data r = {.behind = -1, .disk_free_percent = -1, .sessions = -1};
 
-    for (const struct vxc_observation *n = d->nodes; n < d->nodes + d->node_count; n++) {
+    for (const struct vxc_polled_node *n = d->nodes; n < d->nodes + d->node_count; n++) {
         const struct vxc_status_member *member = vxc_status_member(source, n->id);
         const int64_t behind = vxc_status_entries_behind(source, n->id);
 
@@ -81,7 +81,7 @@ static struct perf_data measure(const struct vxc_diagnosis *d)
 /* Appends name=value;warning;critical;min;max, using the health rules' thresholds. */
 static void put_perf_data(struct vxc_buffer *out, const struct vxc_diagnosis *d)
 {
-    const struct perf_data r = measure(d);
+    const struct perf_data r = collect_perf_data(d);
 
     if (r.sessions < 0) {
         return; /* no node responded */
@@ -106,7 +106,7 @@ static const char *backup_caveat(const struct vxc_diagnosis *d)
 {
     const char *caveat = "not configured on any reachable member (see vxcd --backup)";
 
-    for (const struct vxc_observation *n = d->nodes; n < d->nodes + d->node_count; n++) {
+    for (const struct vxc_polled_node *n = d->nodes; n < d->nodes + d->node_count; n++) {
         if (n->status != NULL && vxc_status_has_recent_backup(n->status, d->now_ms)) {
             return NULL;
         }
@@ -147,7 +147,7 @@ static void put_checks(struct vxc_cli *cli, struct vxc_buffer *out, const struct
 
 static json_t *report_json(const struct vxc_diagnosis *d, const struct level *level)
 {
-    const struct perf_data r = measure(d);
+    const struct perf_data r = collect_perf_data(d);
 
     return json_pack("{s:s,s:i,s:I,s:I,s:I,s:I,s:I,s:I,s:o,s:o}", "status", level->name, "exit",
                      level->exit, "members", (json_int_t)d->topology.members, "silent",
@@ -159,7 +159,7 @@ static json_t *report_json(const struct vxc_diagnosis *d, const struct level *le
 }
 
 /* Drops the excluded findings and prints the rest, or `ok_text` if all are only notices. */
-static int show(struct vxc_cli *cli, struct vxc_diagnosis *d, const char *ok_text)
+static int show_findings(struct vxc_cli *cli, struct vxc_diagnosis *d, const char *ok_text)
 {
     struct vxc_buffer out = {0};
     size_t kept = 0;
@@ -203,7 +203,7 @@ static int show_no_response(struct vxc_cli *cli, const char *why)
                                          .advice = "on its host, run",
                                          .command = "vxc doctor"};
     (void)snprintf(d.findings[0].cause, sizeof d.findings[0].cause, "%s", why);
-    return show(cli, &d, "");
+    return show_findings(cli, &d, "");
 }
 
 /* Reports UNKNOWN: the check could not run. */
@@ -254,7 +254,7 @@ static int check_node(struct vxc_cli *cli, bool checks_readiness)
 
     if (!has_status && is_alive && !checks_readiness) {
         (void)snprintf(why, sizeof why, "the node is alive, but: %.360s", response.err.text);
-        return show(cli, &d, why);
+        return show_findings(cli, &d, why);
     }
     if (!has_status && (is_alive || response.cause == VXC_FAILURE_HANDSHAKE)) {
         return show_no_response(cli, response.err.text);
@@ -268,10 +268,10 @@ static int check_node(struct vxc_cli *cli, bool checks_readiness)
         d.count +=
             !vxc_diagnose_readiness(&response.parsed, d.now_ms, c->name, &d.findings[d.count]);
     }
-    return show(cli, &d, checks_readiness ? "the node is ready" : "the node is alive");
+    return show_findings(cli, &d, checks_readiness ? "the node is ready" : "the node is alive");
 }
 
-static int check_all(struct vxc_cli *cli)
+static int check_cluster(struct vxc_cli *cli)
 {
     struct vxc_status_poll status_poll = {.count = 0};
     struct vxc_diagnosis d;
@@ -295,7 +295,7 @@ static int check_all(struct vxc_cli *cli)
         (void)snprintf(text, sizeof text, "%zu member%s, node %" PRIu64 " is the primary",
                        d.topology.members, d.topology.members == 1 ? "" : "s",
                        d.topology.primary_id);
-        rv = show(cli, &d, text);
+        rv = show_findings(cli, &d, text);
     }
     vxc_status_poll_free(&status_poll);
     return rv;
@@ -340,11 +340,11 @@ static int run_check(struct vxc_cli *cli)
         return report_unknown(
             cli, "expected \"ready\", \"live\", or no argument to check the whole cluster");
     }
-    if (vxc_cli_client(cli) != 0) {
+    if (vxc_cli_ensure_client(cli) != 0) {
         return report_unknown(
             cli, "the endpoints or credentials are missing or invalid; see standard error");
     }
-    return what[0] == '\0' ? check_all(cli) : check_node(cli, strcmp(what, "ready") == 0);
+    return what[0] == '\0' ? check_cluster(cli) : check_node(cli, strcmp(what, "ready") == 0);
 }
 
 const struct vxc_cli_command vxc_check_commands[] = {

@@ -17,7 +17,7 @@ enum {
 struct completion {
     struct vxc_cli *cli;
     const char *partial_word;
-    const struct vxc_family *family;
+    const struct vxc_command_family *family;
     const struct vxc_cli_command *command;
     const char *argv[ARGUMENTS_MAX];
     int argc;                      /* may exceed ARGUMENTS_MAX */
@@ -27,7 +27,7 @@ struct completion {
     void *data;
 };
 
-static void offer(const struct completion *p, const char *word, const char *help)
+static void offer_if_prefix_matches(const struct completion *p, const char *word, const char *help)
 {
     if (strncmp(word, p->partial_word, strlen(p->partial_word)) == 0) {
         p->on_candidate(p->data, VXC_CANDIDATE_WORD, word, help);
@@ -90,7 +90,7 @@ static void parse_argument(struct completion *p, const char *word)
     }
 }
 
-static bool takes_options(const struct completion *p)
+static bool options_still_allowed(const struct completion *p)
 {
     return !p->options_ended &&
            !(p->command != NULL && p->command->stop_after > 0 && p->argc >= p->command->stop_after);
@@ -101,7 +101,7 @@ static void parse_word(struct completion *p, const char *word)
     if (p->pending_option >= 0) {
         p->cli->value[p->pending_option] = word;
         p->pending_option = -1;
-    } else if (!takes_options(p) || word[0] != '-' || word[1] == '\0' ||
+    } else if (!options_still_allowed(p) || word[0] != '-' || word[1] == '\0' ||
                isdigit((unsigned char)word[1])) {
         parse_argument(p, word);
     } else if (strcmp(word, "--") == 0) {
@@ -136,7 +136,8 @@ static const struct source {
     {"namespace", "NAMESPACE", VXC_CALL_NAMESPACE_LIST},
 };
 
-static const struct source *find_source(const char *subject, const char *word, size_t size)
+static const struct source *find_placeholder_source(const char *subject, const char *word,
+                                                    size_t size)
 {
     for (size_t i = 0; i < sizeof sources / sizeof sources[0]; i++) {
         const struct source *s = &sources[i];
@@ -154,21 +155,21 @@ static const struct source *find_source(const char *subject, const char *word, s
 
 static void on_name(void *data, const char *name)
 {
-    offer(data, name, "");
+    offer_if_prefix_matches(data, name, "");
 }
 
 static void offer_names(const struct completion *p, const struct source *source, const char *object)
 {
     struct completion copy = *p;
 
-    vxc_live_names(p->cli, source->operation, object, p->partial_word, on_name, &copy);
+    vxc_live_names_fetch(p->cli, source->operation, object, p->partial_word, on_name, &copy);
 }
 
 static void offer_sites(const struct completion *p)
 {
     struct completion copy = *p;
 
-    vxc_live_sites(p->cli, on_name, &copy);
+    vxc_live_names_fetch_sites(p->cli, on_name, &copy);
 }
 
 static void offer_contexts(const struct completion *p)
@@ -177,7 +178,8 @@ static void offer_contexts(const struct completion *p)
 
     if (vxc_contexts_read(&contexts, NULL) == 0) {
         for (size_t i = 0; i < contexts.count; i++) {
-            offer(p, contexts.list[i].name, contexts.list[i].value[VXC_CONTEXT_ENDPOINTS]);
+            offer_if_prefix_matches(p, contexts.list[i].name,
+                                    contexts.list[i].value[VXC_CONTEXT_ENDPOINTS]);
         }
     }
     vxc_contexts_free(&contexts);
@@ -187,10 +189,10 @@ static void offer_contexts(const struct completion *p)
 
 /* Offers the candidates for one alternative for an argument: a literal ("map") or a placeholder
  * ("MAP"). `names` are the preceding arguments that are not literals. */
-static void offer_form(const struct completion *p, const char *subject, const char *const *names,
-                       const char *form, size_t size)
+static void offer_argument_alternative(const struct completion *p, const char *subject,
+                                       const char *const *names, const char *form, size_t size)
 {
-    const struct source *source = find_source(subject, form, size);
+    const struct source *source = find_placeholder_source(subject, form, size);
     char text[64];
 
     if (source != NULL) {
@@ -212,12 +214,12 @@ static void offer_form(const struct completion *p, const char *subject, const ch
     } else if (size < sizeof text && (islower((unsigned char)form[0]) || form[0] == '-')) {
         (void)snprintf(text, sizeof text, "%.*s", (int)size, form);
         if (strcmp(text, "-") != 0) {
-            offer(p, text, "");
+            offer_if_prefix_matches(p, text, "");
         }
     }
 }
 
-static bool has_form(const char *token, size_t size, const char *word)
+static bool has_alternative(const char *token, size_t size, const char *word)
 {
     const char *const end = token + size;
 
@@ -231,7 +233,8 @@ static bool has_form(const char *token, size_t size, const char *word)
 }
 
 /* Completes from one synopsis of a command's arguments: "map|set|multimap NAME [KEY]". */
-static void offer_argument(const struct completion *p, const char *synopsis, size_t synopsis_size)
+static void offer_from_synopsis(const struct completion *p, const char *synopsis,
+                                size_t synopsis_size)
 {
     const char *const end = synopsis + synopsis_size;
     const char *subject = p->family->name;
@@ -258,7 +261,7 @@ static void offer_argument(const struct completion *p, const char *synopsis, siz
                               memcmp(token + size - 4, "…]", 4) == 0)) {
             while (form < token + size && *form != ']') {
                 const size_t length = strcspn(form, "| ]");
-                offer_form(p, subject, names, form, length);
+                offer_argument_alternative(p, subject, names, form, length);
                 form += length + (form[length] == '|' ? 1 : 0);
                 if (length == 0) {
                     break;
@@ -267,7 +270,7 @@ static void offer_argument(const struct completion *p, const char *synopsis, siz
             return;
         }
         if (islower((unsigned char)form[0]) && at < ARGUMENTS_MAX) {
-            if (!has_form(form, size - begin, p->argv[at])) {
+            if (!has_alternative(form, size - begin, p->argv[at])) {
                 return;
             }
             subject = p->argv[at];
@@ -285,7 +288,8 @@ static void offer_arguments(const struct completion *p)
     for (;;) {
         const char *next = strstr(synopsis, " | ");
 
-        offer_argument(p, synopsis, next == NULL ? strlen(synopsis) : (size_t)(next - synopsis));
+        offer_from_synopsis(p, synopsis,
+                            next == NULL ? strlen(synopsis) : (size_t)(next - synopsis));
         if (next == NULL) {
             return;
         }
@@ -294,24 +298,24 @@ static void offer_arguments(const struct completion *p)
 }
 
 /* Offers the commands of `family`, or all families if it is NULL. */
-static void offer_commands(const struct completion *p, const struct vxc_family *family)
+static void offer_commands(const struct completion *p, const struct vxc_command_family *family)
 {
     if (family == NULL) {
-        for (const struct vxc_family *f = vxc_families; f->name != NULL; f++) {
-            offer(p, f->name, f->help);
+        for (const struct vxc_command_family *f = vxc_families; f->name != NULL; f++) {
+            offer_if_prefix_matches(p, f->name, f->help);
         }
         return;
     }
     for (const struct vxc_cli_command *c = family->commands; c->name != NULL; c++) {
         if (c->name[0] != '\0') {
-            offer(p, c->name, c->help);
+            offer_if_prefix_matches(p, c->name, c->help);
         }
     }
 }
 
 static void offer_help(const struct completion *p)
 {
-    const struct vxc_family *family = p->argc > 0 ? vxc_family_find(p->argv[0]) : NULL;
+    const struct vxc_command_family *family = p->argc > 0 ? vxc_family_find(p->argv[0]) : NULL;
 
     if (p->argc == 0 || (p->argc == 1 && family != NULL)) {
         offer_commands(p, family);
@@ -327,13 +331,14 @@ static void offer_options(const struct completion *p)
     for (size_t id = 0; id < VXC_OPTIONS_COUNT; id++) {
         if (vxc_command_accepts(p->command, id)) {
             (void)snprintf(word, sizeof word, "--%s", vxc_options[id].name);
-            offer(p, word, vxc_help_of_option(p->command, (enum vxc_option_id)id));
+            offer_if_prefix_matches(p, word,
+                                    vxc_help_of_option(p->command, (enum vxc_option_id)id));
         }
     }
 }
 
 /* The words that an option accepts, ending with NULL; NULL if it accepts any text. */
-static const char *const *choices_of(size_t id)
+static const char *const *option_choices(size_t id)
 {
     static const char *const formats[] = {"table", "json", "jsonl", "raw", NULL};
     static const char *const compressions[] = {"lz4", "zlib", "none", NULL};
@@ -360,12 +365,12 @@ static const char *const *choices_of(size_t id)
     }
 }
 
-static void offer_value(const struct completion *p)
+static void offer_option_value(const struct completion *p)
 {
     const struct vxc_option *option = &vxc_options[p->pending_option];
 
     if (p->pending_option == VXC_OPTION_NAMESPACE) {
-        offer_names(p, find_source("namespace", "NAME", 4), "");
+        offer_names(p, find_placeholder_source("namespace", "NAME", 4), "");
     } else if (p->pending_option == VXC_OPTION_CONTEXT) {
         offer_contexts(p);
     } else if (p->pending_option == VXC_OPTION_SITE) {
@@ -375,17 +380,17 @@ static void offer_value(const struct completion *p)
     } else if (strcmp(option->argument, "DIR") == 0) {
         p->on_candidate(p->data, VXC_CANDIDATE_DIRECTORIES, "", "");
     } else {
-        for (const char *const *word = choices_of((size_t)p->pending_option);
+        for (const char *const *word = option_choices((size_t)p->pending_option);
              word != NULL && *word != NULL; word++) {
-            offer(p, *word, "");
+            offer_if_prefix_matches(p, *word, "");
         }
     }
 }
 
 /* ---- entry point ---- */
 
-void vxc_candidates(struct vxc_cli *cli, char *const *words, int count,
-                    vxc_candidate_cb on_candidate, void *data)
+void vxc_candidates_for_each(struct vxc_cli *cli, char *const *words, int count,
+                             vxc_candidate_cb on_candidate, void *data)
 {
     struct completion p = {.cli = cli,
                            .pending_option = -1,
@@ -404,8 +409,8 @@ void vxc_candidates(struct vxc_cli *cli, char *const *words, int count,
         return;
     }
     if (p.pending_option >= 0) {
-        offer_value(&p);
-    } else if (p.partial_word[0] == '-' && takes_options(&p)) {
+        offer_option_value(&p);
+    } else if (p.partial_word[0] == '-' && options_still_allowed(&p)) {
         offer_options(&p);
     } else if (p.family == NULL || p.command == NULL) {
         offer_commands(&p, p.family);

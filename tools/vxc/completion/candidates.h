@@ -23,7 +23,7 @@ typedef void (*vxc_candidate_cb)(void *data, enum vxc_candidate_kind kind, const
 
 /* `words` are the words after "vxc", up to the cursor; the last may be "". Options among them (-e,
  * -n, --tls) take effect. No names are offered unless a server responds within cli->timeout_ms. */
-void vxc_candidates(struct vxc_cli *cli, char *const *words, int count,
-                    vxc_candidate_cb on_candidate, void *data);
+void vxc_candidates_for_each(struct vxc_cli *cli, char *const *words, int count,
+                             vxc_candidate_cb on_candidate, void *data);
 
 #endif

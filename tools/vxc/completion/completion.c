@@ -135,11 +135,11 @@ static int print_candidates(struct vxc_cli *cli, char *const *words, int count)
     if (!vxc_cli_has(cli, VXC_OPTION_TIMEOUT)) {
         cli->timeout_ms = TIMEOUT_MS;
     }
-    vxc_candidates(cli, words, count, print_candidate, NULL);
+    vxc_candidates_for_each(cli, words, count, print_candidate, NULL);
     return VXC_EXIT_DONE;
 }
 
-static int run_words(struct vxc_cli *cli)
+static int run_complete_words(struct vxc_cli *cli)
 {
     return print_candidates(cli, cli->argv, cli->argc);
 }
@@ -174,7 +174,7 @@ static int split_line(char *line, char *words[WORDS_MAX])
 }
 
 /* The line may begin with variable assignments, followed by the program's path. */
-static int run_line(struct vxc_cli *cli)
+static int run_complete_line(struct vxc_cli *cli)
 {
     char *words[WORDS_MAX];
     const int count = split_line(cli->argv[0], words);
@@ -222,7 +222,7 @@ const struct vxc_cli_command vxc_completion_commands[] = {
                 "and its description if it has one.",
      .example = "vxc completion words -- map p",
      .args_max = -1,
-     .run = run_words},
+     .run = run_complete_words},
     {.name = "line",
      .arguments = "LINE",
      .help = "list the completions of a partial command line",
@@ -231,6 +231,6 @@ const struct vxc_cli_command vxc_completion_commands[] = {
      .example = "vxc completion line 'vxc map p'",
      .args_min = 1,
      .args_max = 1,
-     .run = run_line},
+     .run = run_complete_line},
     {0},
 };

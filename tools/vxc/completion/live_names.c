@@ -14,7 +14,7 @@ enum {
     CURSOR_SIZE_MAX = 4096,
 };
 
-struct search {
+struct name_search {
     struct vxc_cli *cli;
     struct vxc_request request;
     const char *prefix;
@@ -24,7 +24,7 @@ struct search {
     uint8_t cursor[CURSOR_SIZE_MAX]; /* of the next page */
 };
 
-static void offer_if_matches(struct search *s, struct vxc_bytes name)
+static void offer_if_matches(struct name_search *s, struct vxc_bytes name)
 {
     const int operation = s->request.operation;
     char text[NAME_SIZE_MAX];
@@ -45,7 +45,7 @@ static void offer_if_matches(struct search *s, struct vxc_bytes name)
 }
 
 /* Returns false if the request failed or no further page is needed. */
-static bool search_page(struct search *s)
+static bool search_page(struct name_search *s)
 {
     struct vxc_bytes name, rest;
     struct vxc_reply reply;
@@ -64,17 +64,17 @@ static bool search_page(struct search *s)
     return has_more;
 }
 
-void vxc_live_names(struct vxc_cli *cli, int operation, const char *object, const char *prefix,
-                    vxc_live_name_cb on_name, void *data)
+void vxc_live_names_fetch(struct vxc_cli *cli, int operation, const char *object,
+                          const char *prefix, vxc_live_name_cb on_name, void *data)
 {
     const struct vxc_clock *clock = vxc_clock_system();
     const uint64_t timeout_ms = cli->timeout_ms; /* overrides the context's timeout */
     const uint64_t deadline_ms = vxc_clock_ms(clock) + timeout_ms;
-    struct search s = {.cli = cli,
-                       .request = vxc_request(operation),
-                       .prefix = prefix,
-                       .on_name = on_name,
-                       .data = data};
+    struct name_search s = {.cli = cli,
+                            .request = vxc_request(operation),
+                            .prefix = prefix,
+                            .on_name = on_name,
+                            .data = data};
     uint64_t now_ms = vxc_clock_ms(clock);
     bool namespace_missing;
 
@@ -92,8 +92,8 @@ void vxc_live_names(struct vxc_cli *cli, int operation, const char *object, cons
     } else if (operation == VXC_CALL_SESSION_LIST) {
         cli->value[VXC_OPTION_NAMESPACE] = vxc_namespace_filter(cli);
     }
-    if (vxc_namespace_require(cli, &namespace_missing) != 0 || namespace_missing ||
-        vxc_cli_client(cli) != 0) {
+    if (vxc_namespace_require_visible(cli, &namespace_missing) != 0 || namespace_missing ||
+        vxc_cli_ensure_client(cli) != 0) {
         return;
     }
     do {
@@ -105,7 +105,7 @@ void vxc_live_names(struct vxc_cli *cli, int operation, const char *object, cons
     } while (now_ms < deadline_ms);
 }
 
-void vxc_live_sites(struct vxc_cli *cli, vxc_live_name_cb on_name, void *data)
+void vxc_live_names_fetch_sites(struct vxc_cli *cli, vxc_live_name_cb on_name, void *data)
 {
     const uint64_t timeout_ms = cli->timeout_ms; /* overrides the context's timeout */
     struct vxc_topology topology;
@@ -115,7 +115,7 @@ void vxc_live_sites(struct vxc_cli *cli, vxc_live_name_cb on_name, void *data)
         return;
     }
     cli->value[VXC_OPTION_NAMESPACE] = NULL;
-    if (vxc_cli_client(cli) != 0 ||
+    if (vxc_cli_ensure_client(cli) != 0 ||
         vxc_members_request(cli, true, timeout_ms, &members) != VXC_OK) {
         return;
     }

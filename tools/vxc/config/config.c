@@ -73,7 +73,7 @@ static int evaluate_config(struct config_report *config_report, const char *file
                            void (*on_value)(void *data, const struct vxc_config_value *value),
                            bool *is_valid)
 {
-    const struct vxc_config_viewer viewer = {config_report, on_value, on_problem};
+    const struct vxc_config_inspect_callbacks viewer = {config_report, on_value, on_problem};
     char **argv;
     int argc;
 
@@ -81,7 +81,7 @@ static int evaluate_config(struct config_report *config_report, const char *file
     if (argv == NULL) {
         return vxc_cli_fail(config_report->cli, VXC_EXIT_REFUSED, "out of memory");
     }
-    *is_valid = vxc_config_view(argc, argv, &viewer);
+    *is_valid = vxc_config_inspect(argc, argv, &viewer);
     if (file != NULL) {
         free(argv[2]);
     }

@@ -28,7 +28,7 @@ static void put_comment(struct vxc_cli *cli, const char *text)
 {
     while (*text != '\0') {
         const char *line = text;
-        const size_t size = vxc_wrap_next(&text, WIDTH - 2);
+        const size_t size = vxc_wrap_next_line(&text, WIDTH - 2);
 
         put(cli, "# %.*s\n", (int)size, line);
     }
@@ -50,7 +50,7 @@ static void put_option(struct vxc_cli *cli, const struct vxc_config_description 
     }
 }
 
-static void put_file(struct vxc_cli *cli)
+static void put_template_file(struct vxc_cli *cli)
 {
     struct vxc_config_description d;
     const char *section = "";
@@ -68,7 +68,7 @@ static void put_file(struct vxc_cli *cli)
     }
 }
 
-static void put_rows(struct vxc_cli *cli)
+static void put_option_rows(struct vxc_cli *cli)
 {
     static const char *const columns[] = {"section", "option", "variable", "argument",
                                           "default", "bounds", "help",     NULL};
@@ -91,9 +91,9 @@ static void put_rows(struct vxc_cli *cli)
 int vxc_config_run_default(struct vxc_cli *cli)
 {
     if (cli->out.mode == VXC_OUT_JSON || cli->out.mode == VXC_OUT_JSONL) {
-        put_rows(cli);
+        put_option_rows(cli);
     } else {
-        put_file(cli);
+        put_template_file(cli);
     }
     return VXC_EXIT_DONE;
 }

@@ -49,8 +49,8 @@ const char *vxc_credentials_token_file(void)
 /* ---- unusable files ---- */
 
 /* `lead` is the message prefix. */
-static int fail_file(const struct vxc_cli *cli, int status, const char *lead, enum vxc_option_id id,
-                     const char *name, const char *text)
+static int fail_credential_file(const struct vxc_cli *cli, int status, const char *lead,
+                                enum vxc_option_id id, const char *name, const char *text)
 {
     const bool is_option = cli->value[id] != NULL;
 
@@ -60,7 +60,7 @@ static int fail_file(const struct vxc_cli *cli, int status, const char *lead, en
 
 /* Copies the token to a memfd, because a pipe can be read only once but a command may open many
  * connections. Child processes can read the copy too. */
-static int keep_in_memory(const struct vxc_cli *cli, const struct vxc_token_file *token)
+static int copy_token_to_memfd(const struct vxc_cli *cli, const struct vxc_token_file *token)
 {
     const int fd = memfd_create("vxc-token", MFD_CLOEXEC);
     char path[64];
@@ -91,11 +91,11 @@ int vxc_credentials_check(const struct vxc_cli *cli)
     if (vxc_token_file_read(file, &token, &err) != 0) {
         const bool is_readable = access(file, R_OK) == 0;
 
-        return fail_file(cli, is_readable ? VXC_EXIT_REFUSED : VXC_EXIT_UNREACHABLE,
-                         is_readable ? "invalid token: " : "", VXC_OPTION_TOKEN_FILE,
-                         TOKEN_VARIABLE, err.text);
+        return fail_credential_file(cli, is_readable ? VXC_EXIT_REFUSED : VXC_EXIT_UNREACHABLE,
+                                    is_readable ? "invalid token: " : "", VXC_OPTION_TOKEN_FILE,
+                                    TOKEN_VARIABLE, err.text);
     }
-    rv = token.from_pipe ? keep_in_memory(cli, &token) : 0;
+    rv = token.from_pipe ? copy_token_to_memfd(cli, &token) : 0;
     vxc_token_file_wipe(&token);
     return rv;
 }
@@ -106,8 +106,8 @@ int vxc_credentials_fail_client(const struct vxc_cli *cli, int code)
     const char *text = vxc_client_message(NULL);
 
     if (strncmp(text, prefix, sizeof prefix - 1) == 0) {
-        return fail_file(cli, VXC_EXIT_USAGE, "", VXC_OPTION_TLS, TLS_VARIABLE,
-                         text + sizeof prefix - 1);
+        return fail_credential_file(cli, VXC_EXIT_USAGE, "", VXC_OPTION_TLS, TLS_VARIABLE,
+                                    text + sizeof prefix - 1);
     }
     return vxc_cli_fail_code(cli, code, text);
 }
@@ -144,11 +144,11 @@ static bool has_connected(const struct vxc_cli *cli)
 
 void vxc_credentials_report_unused(const struct vxc_cli *cli)
 {
-    const char *tls = vxc_cli_explicit(cli, VXC_OPTION_TLS);
+    const char *tls = vxc_cli_explicit_option(cli, VXC_OPTION_TLS);
 
     if (!has_connected(cli)) {
         for (size_t i = 0; i < SETTINGS_COUNT; i++) {
-            if (vxc_cli_explicit(cli, settings[i].id) != NULL) {
+            if (vxc_cli_explicit_option(cli, settings[i].id) != NULL) {
                 vxc_cli_print_message(cli,
                                       "--%s is ignored: this command did not connect to a cluster",
                                       vxc_options[settings[i].id].name);
@@ -156,7 +156,8 @@ void vxc_credentials_report_unused(const struct vxc_cli *cli)
         }
         return;
     }
-    if (vxc_cli_explicit(cli, VXC_OPTION_TLS_NAME) != NULL && env_variable(TLS_VARIABLE) == NULL) {
+    if (vxc_cli_explicit_option(cli, VXC_OPTION_TLS_NAME) != NULL &&
+        env_variable(TLS_VARIABLE) == NULL) {
         vxc_cli_print_message(
             cli, "--tls-name is ignored: without --tls the connection is not encrypted");
     }

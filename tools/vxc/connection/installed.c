@@ -11,7 +11,7 @@
 
 static bool is_in_use;
 
-struct node {
+struct installed_address {
     char host[64];
     char port[16];
 };
@@ -43,7 +43,7 @@ static int on_setting(void *data, unsigned line, const char *name, const char *v
                       struct vxc_error *err)
 {
     static const char prefix[] = "vertx_cluster_";
-    struct node *node = data;
+    struct installed_address *node = data;
 
     (void)line;
     (void)err;
@@ -58,7 +58,7 @@ static int on_setting(void *data, unsigned line, const char *name, const char *v
 
 int vxc_installed_endpoint(char *endpoint, size_t size)
 {
-    struct node node = {.host = "127.0.0.1"};
+    struct installed_address node = {.host = "127.0.0.1"};
     struct vxc_buffer text = {0};
     struct vxc_error err;
     char path[PATH_MAX];

@@ -48,7 +48,7 @@ static int fail_without_address(const struct vxc_cli *cli, const char *embedded)
         cli, VXC_EXIT_USAGE,
         "no cluster address: set -e HOST:PORT or VERTX_CLUSTER_ENDPOINTS, or run vxc in the "
         "directory that contains ./vxc-data, the default data directory of vxcd");
-    if (embedded != NULL && vxc_start_put_word(&word, embedded) == 0) {
+    if (embedded != NULL && vxc_cmdline_put_word(&word, embedded) == 0) {
         (void)fprintf(stderr,
                       "  the embedded server is not running; start a Vert.x application, or run: "
                       "vxcd --data %.*s\n",
@@ -85,17 +85,17 @@ static int find_embedded_server(struct vxc_cli *cli)
 
 int vxc_local_find_endpoint(struct vxc_cli *cli)
 {
-    cli->precedes_embedded =
+    cli->uses_local_node =
         read_endpoint_file("vxc-data", cli->endpoints, sizeof cli->endpoints) == VXC_OK ||
         vxc_installed_endpoint(cli->endpoints, sizeof cli->endpoints) == VXC_OK;
-    return cli->precedes_embedded ? 0 : find_embedded_server(cli);
+    return cli->uses_local_node ? 0 : find_embedded_server(cli);
 }
 
 void vxc_local_suggest_embedded(const struct vxc_cli *cli)
 {
     char data[PATH_MAX], endpoint[sizeof cli->endpoints];
 
-    if (cli->precedes_embedded && find_embedded_directory(data) &&
+    if (cli->uses_local_node && find_embedded_directory(data) &&
         read_running_endpoint(data, endpoint, sizeof endpoint)) {
         (void)fprintf(
             stderr,

@@ -40,7 +40,7 @@ enum vxc_option_id vxc_context_option(enum vxc_context_setting setting)
     return setting_sources[setting].option;
 }
 
-static const char *variable(const char *name)
+static const char *getenv_nonempty(const char *name)
 {
     const char *text = getenv(name);
 
@@ -60,7 +60,7 @@ static bool is_overridden(const struct vxc_cli *cli, enum vxc_context_setting se
 {
     return cli->value[setting_sources[setting].option] != NULL ||
            (!has_context_option(cli) && setting_sources[setting].variable != NULL &&
-            variable(setting_sources[setting].variable) != NULL);
+            getenv_nonempty(setting_sources[setting].variable) != NULL);
 }
 
 static int export_setting(enum vxc_context_setting setting, const char *value)
@@ -113,7 +113,7 @@ static void restore_environment(void)
 
 /* Whether the variable would, in a child vxc, override a value that this run took from the
  * context. */
-static bool hides_context(const struct vxc_cli *cli, enum vxc_context_setting setting)
+static bool would_override_in_child(const struct vxc_cli *cli, enum vxc_context_setting setting)
 {
     const struct vxc_context *context = cli->selection != NULL ? cli->selection->context : NULL;
 
@@ -126,7 +126,7 @@ void vxc_context_prepare_exec(const struct vxc_cli *cli)
     restore_environment();
     if (has_context_option(cli)) {
         for (unsigned i = 0; i < VXC_CONTEXT_SETTINGS; i++) {
-            if (setting_sources[i].variable != NULL && hides_context(cli, i)) {
+            if (setting_sources[i].variable != NULL && would_override_in_child(cli, i)) {
                 (void)unsetenv(setting_sources[i].variable); /* fails only for an invalid name */
             }
         }
@@ -137,7 +137,7 @@ void vxc_context_prepare_exec(const struct vxc_cli *cli)
 /* ---- selection ---- */
 
 /* Returns the name from --context or the variable: NULL if neither is set, "" for no context. */
-static const char *find_name(const struct vxc_cli *cli)
+static const char *requested_context_name(const struct vxc_cli *cli)
 {
     const char *name = cli->value[VXC_OPTION_CONTEXT];
 
@@ -147,13 +147,13 @@ static const char *find_name(const struct vxc_cli *cli)
 const char *vxc_context_effective_name(const struct vxc_cli *cli,
                                        const struct vxc_contexts *contexts)
 {
-    const char *name = find_name(cli);
+    const char *name = requested_context_name(cli);
 
     return name != NULL ? name : contexts->in_use;
 }
 
 /* Without --context, explicit endpoints or --data disable the context. */
-static bool is_bypassed(const struct vxc_cli *cli)
+static bool is_context_bypassed(const struct vxc_cli *cli)
 {
     return !has_context_option(cli) &&
            (is_overridden(cli, VXC_CONTEXT_ENDPOINTS) || cli->value[VXC_OPTION_DATA] != NULL);
@@ -182,9 +182,9 @@ static int select_context(struct vxc_cli *cli, struct vxc_context_selection *sel
 
 int vxc_context_enter(struct vxc_cli *cli)
 {
-    const char *name = find_name(cli);
+    const char *name = requested_context_name(cli);
 
-    if (cli->selection != NULL || (name != NULL && name[0] == '\0') || is_bypassed(cli)) {
+    if (cli->selection != NULL || (name != NULL && name[0] == '\0') || is_context_bypassed(cli)) {
         return 0;
     }
     cli->selection = vxc_calloc(1, sizeof *cli->selection);
@@ -259,7 +259,7 @@ static const char *suggest_name(const struct vxc_contexts *contexts, const char 
         names[i] = contexts->list[i].name;
     }
     if (names != NULL) {
-        suggestion = vxc_text_suggest(name, names, contexts->count);
+        suggestion = vxc_text_suggest_spelling(name, names, contexts->count);
     }
     vxc_free(names);
     return suggestion;

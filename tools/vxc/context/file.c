@@ -205,7 +205,8 @@ static int on_setting(void *data, unsigned line, const char *name, const char *v
         setting++;
     }
     if (setting == VXC_CONTEXT_SETTINGS) {
-        const char *suggestion = vxc_text_suggest(name, vxc_context_settings, VXC_CONTEXT_SETTINGS);
+        const char *suggestion =
+            vxc_text_suggest_spelling(name, vxc_context_settings, VXC_CONTEXT_SETTINGS);
         return vxc_error_set(err, VXC_EINVAL, "%s:%u: unknown context setting \"%s\"%s%s%s",
                              contexts->path, line, name,
                              suggestion != NULL ? "; did you mean \"" : "",

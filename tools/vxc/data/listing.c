@@ -28,7 +28,7 @@ static const char *const column_names[] = {
     [COLUMN_NAME] = "name",   [COLUMN_SIZE] = "size",       [COLUMN_BYTES] = "bytes",
     [COLUMN_NUMBER] = "value"};
 
-/* Indexed by enum vxc_show. Types and TTLs appear only in a terminal table. */
+/* Indexed by enum vxc_show_reply_format. Types and TTLs appear only in a terminal table. */
 static const struct layout {
     int what;
     enum column columns[COLUMNS_MAX];
@@ -55,16 +55,16 @@ static uint64_t u64_at(struct vxc_slice bytes, size_t at)
     return bytes.size >= at + 8 ? vxc_load_u64(bytes.data + at) : 0;
 }
 
-static void show_stored(struct vxc_cli *cli, enum column column, struct vxc_slice stored)
+static void show_stored_bytes(struct vxc_cli *cli, enum column column, struct vxc_slice stored)
 {
     struct vxc_buffer typed = {0};
 
     if (vxc_out_is_interactive(&cli->out) && column != COLUMN_VALUE) {
-        vxc_show_key(&typed, stored, column == COLUMN_KEY ? "--key64" : "--value64");
+        vxc_typed_append_key(&typed, stored, column == COLUMN_KEY ? "--key64" : "--value64");
         vxc_out_json(&cli->out, vxc_buffer_slice(&typed)); /* already escaped */
         vxc_buffer_free(&typed);
     } else if (vxc_out_is_interactive(&cli->out) || vxc_cli_has(cli, VXC_OPTION_TYPE)) {
-        vxc_show_column(&cli->out, stored);
+        vxc_typed_show_column(&cli->out, stored);
     } else {
         vxc_out_bytes(&cli->out, stored);
     }
@@ -78,7 +78,7 @@ static void show_column(struct vxc_cli *cli, enum column column, const struct vx
     case COLUMN_KEY_TYPE:
     case COLUMN_VALUE_TYPE:
         vxc_out_text(&cli->out,
-                     vxc_show_type(column == COLUMN_KEY_TYPE ? row->key : row->value, text));
+                     vxc_typed_type_name(column == COLUMN_KEY_TYPE ? row->key : row->value, text));
         break;
     case COLUMN_TTL:
         vxc_out_text(&cli->out, row->ttl_ms == 0 ? "" : vxc_duration_text(row->ttl_ms, text));
@@ -94,7 +94,7 @@ static void show_column(struct vxc_cli *cli, enum column column, const struct vx
         vxc_out_i64(&cli->out, (int64_t)u64_at(row->value, 0));
         break;
     default:
-        show_stored(cli, column, column == COLUMN_VALUE ? row->value : row->key);
+        show_stored_bytes(cli, column, column == COLUMN_VALUE ? row->value : row->key);
         break;
     }
 }
@@ -160,12 +160,12 @@ static int list_with_ttls(struct listing *l, const struct vxc_request *request)
 
 int vxc_cli_list(struct vxc_cli *cli, const struct vxc_request *request, bool namespace_missing)
 {
-    const enum vxc_show show = cli->command->show;
+    const enum vxc_show_reply_format show = cli->command->show;
     const bool has_values = show == VXC_SHOW_VALUES || show == VXC_SHOW_ENTRIES;
     const bool is_table = vxc_out_is_interactive(&cli->out);
     struct listing l = {.cli = cli};
     unsigned optional = 0;
-    int rv = vxc_cli_count(cli, VXC_OPTION_LIMIT, 0, UINT64_MAX, UINT64_MAX, &l.rows_max);
+    int rv = vxc_cli_parse_count(cli, VXC_OPTION_LIMIT, 0, UINT64_MAX, UINT64_MAX, &l.rows_max);
 
     for (unsigned i = 0, count = 0; i < COLUMNS_MAX; i++) {
         const enum column column = layouts[show].columns[i];

@@ -9,7 +9,7 @@
 #define SUGGESTION_CANDIDATES_MAX 64u   /* names considered for a spelling suggestion */
 #define CURSOR_SIZE_MAX           4096u /* bytes */
 
-bool vxc_namespace_only_reads(const struct vxc_cli *cli)
+bool vxc_namespace_must_not_create(const struct vxc_cli *cli)
 {
     const struct vxc_cli_command *c = cli->command;
 
@@ -20,7 +20,7 @@ bool vxc_namespace_only_reads(const struct vxc_cli *cli)
 
 /* ---- existence check ---- */
 
-struct names {
+struct namespace_names {
     char *list[SUGGESTION_CANDIDATES_MAX];
     size_t count;
     /* the list includes the default namespace; otherwise the server has filtered it by the user's
@@ -28,7 +28,7 @@ struct names {
     bool is_complete;
 };
 
-static void add_name(struct names *names, struct vxc_bytes name)
+static void add_name(struct namespace_names *names, struct vxc_bytes name)
 {
     names->is_complete |= name.size == 0;
     if (names->count < SUGGESTION_CANDIDATES_MAX && name.size > 0 &&
@@ -38,8 +38,8 @@ static void add_name(struct names *names, struct vxc_bytes name)
     }
 }
 
-static int find_namespace(struct vxc_cli *cli, struct vxc_slice wanted, struct names *names,
-                          bool *found)
+static int find_namespace(struct vxc_cli *cli, struct vxc_slice wanted,
+                          struct namespace_names *names, bool *found)
 {
     struct vxc_request request = vxc_request(VXC_CALL_NAMESPACE_LIST);
     uint8_t cursor[CURSOR_SIZE_MAX];
@@ -68,9 +68,11 @@ static int find_namespace(struct vxc_cli *cli, struct vxc_slice wanted, struct n
     }
 }
 
-static void report_missing(const struct vxc_cli *cli, const char *name, const struct names *names)
+static void report_missing(const struct vxc_cli *cli, const char *name,
+                           const struct namespace_names *names)
 {
-    const char *suggestion = vxc_text_suggest(name, (const char *const *)names->list, names->count);
+    const char *suggestion =
+        vxc_text_suggest_spelling(name, (const char *const *)names->list, names->count);
     struct vxc_buffer shown = {0};
 
     if (vxc_text_escape(&shown, vxc_slice_of_string(name)) == VXC_OK) {
@@ -82,14 +84,14 @@ static void report_missing(const struct vxc_cli *cli, const char *name, const st
     vxc_buffer_free(&shown);
 }
 
-static bool has_name(const struct vxc_cli *cli)
+static bool has_namespace_name(const struct vxc_cli *cli)
 {
     const char *name = cli->value[VXC_OPTION_NAMESPACE];
     return name != NULL && name[0] != '\0';
 }
 
 /* A user with per-namespace grants cannot distinguish a missing namespace from a forbidden one. */
-static int fail_hidden(const struct vxc_cli *cli, const char *name)
+static int fail_missing_or_forbidden(const struct vxc_cli *cli, const char *name)
 {
     struct vxc_buffer shown = {0};
 
@@ -105,12 +107,12 @@ static int fail_hidden(const struct vxc_cli *cli, const char *name)
 static int check_exists(struct vxc_cli *cli, bool must_be_visible, bool *namespace_missing)
 {
     const char *name = cli->value[VXC_OPTION_NAMESPACE];
-    struct names names = {.count = 0};
+    struct namespace_names names = {.count = 0};
     bool found = false;
     int rv;
 
     *namespace_missing = false;
-    if (!has_name(cli)) {
+    if (!has_namespace_name(cli)) {
         return 0;
     }
     cli->value[VXC_OPTION_NAMESPACE] = NULL; /* list from the default namespace */
@@ -120,7 +122,7 @@ static int check_exists(struct vxc_cli *cli, bool must_be_visible, bool *namespa
         report_missing(cli, name, &names);
         *namespace_missing = true;
     } else if (rv == 0 && !found && must_be_visible) {
-        rv = fail_hidden(cli, name);
+        rv = fail_missing_or_forbidden(cli, name);
     }
     for (size_t i = 0; i < names.count; i++) {
         free(names.list[i]);
@@ -131,12 +133,12 @@ static int check_exists(struct vxc_cli *cli, bool must_be_visible, bool *namespa
     return rv;
 }
 
-int vxc_namespace_check(struct vxc_cli *cli, bool *namespace_missing)
+int vxc_namespace_check_exists(struct vxc_cli *cli, bool *namespace_missing)
 {
     return check_exists(cli, false, namespace_missing);
 }
 
-int vxc_namespace_require(struct vxc_cli *cli, bool *namespace_missing)
+int vxc_namespace_require_visible(struct vxc_cli *cli, bool *namespace_missing)
 {
     return check_exists(cli, true, namespace_missing);
 }
@@ -148,9 +150,9 @@ const char *vxc_namespace_filter(const struct vxc_cli *cli)
     return name != NULL && strcmp(name, "*") == 0 ? NULL : name;
 }
 
-static void drop_namespace(struct vxc_cli *cli)
+static void ignore_namespace_option(struct vxc_cli *cli)
 {
-    const char *name = vxc_cli_explicit(cli, VXC_OPTION_NAMESPACE);
+    const char *name = vxc_cli_explicit_option(cli, VXC_OPTION_NAMESPACE);
     const bool is_argument = strncmp(cli->command->arguments, "NAMESPACE", 9) == 0;
 
     if (name != NULL && !is_argument) {
@@ -161,22 +163,22 @@ static void drop_namespace(struct vxc_cli *cli)
     cli->value[VXC_OPTION_NAMESPACE] = NULL;
 }
 
-int vxc_namespace_enter(struct vxc_cli *cli, bool *namespace_missing)
+int vxc_namespace_apply_option(struct vxc_cli *cli, bool *namespace_missing)
 {
     *namespace_missing = false;
     switch (cli->family->scope) {
     case VXC_SCOPE_CLUSTER:
         if (!cli->command->uses_namespace) {
-            drop_namespace(cli);
+            ignore_namespace_option(cli);
         }
         return 0;
     case VXC_SCOPE_DATA:
-        return vxc_namespace_only_reads(cli) && !vxc_cli_has(cli, VXC_OPTION_SNAPSHOT)
-                   ? vxc_namespace_check(cli, namespace_missing)
+        return vxc_namespace_must_not_create(cli) && !vxc_cli_has(cli, VXC_OPTION_SNAPSHOT)
+                   ? vxc_namespace_check_exists(cli, namespace_missing)
                    : 0;
     case VXC_SCOPE_FILTER:
         cli->value[VXC_OPTION_NAMESPACE] = vxc_namespace_filter(cli);
-        return vxc_namespace_require(cli, namespace_missing);
+        return vxc_namespace_require_visible(cli, namespace_missing);
     default:
         return 0;
     }
@@ -184,7 +186,7 @@ int vxc_namespace_enter(struct vxc_cli *cli, bool *namespace_missing)
 
 int vxc_namespace_set_from_argument(struct vxc_cli *cli)
 {
-    const char *name = vxc_cli_explicit(cli, VXC_OPTION_NAMESPACE);
+    const char *name = vxc_cli_explicit_option(cli, VXC_OPTION_NAMESPACE);
 
     if (name != NULL && strcmp(name, cli->argv[0]) != 0) {
         return vxc_cli_fail(cli, VXC_EXIT_USAGE,

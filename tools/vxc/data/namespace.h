@@ -11,16 +11,16 @@
 /* Called before a command runs. Prints a message and sets *namespace_missing if the command only
  * reads or removes and the namespace does not exist. Returns 0, or an exit status after a
  * message. */
-int vxc_namespace_enter(struct vxc_cli *cli, bool *namespace_missing);
+int vxc_namespace_apply_option(struct vxc_cli *cli, bool *namespace_missing);
 
-/* Like vxc_namespace_enter(), but always checks for existence. */
-int vxc_namespace_check(struct vxc_cli *cli, bool *namespace_missing);
-/* Like vxc_namespace_check(), but fails if the user's grants hide whether the namespace exists,
- * because connecting to it could then create it. */
-int vxc_namespace_require(struct vxc_cli *cli, bool *namespace_missing);
+/* Like vxc_namespace_apply_option(), but always checks for existence. */
+int vxc_namespace_check_exists(struct vxc_cli *cli, bool *namespace_missing);
+/* Like vxc_namespace_check_exists(), but fails if the user's grants hide whether the namespace
+ * exists, because connecting to it could then create it. */
+int vxc_namespace_require_visible(struct vxc_cli *cli, bool *namespace_missing);
 
 /* Whether the command only reads or removes, so that it must not create the namespace. */
-bool vxc_namespace_only_reads(const struct vxc_cli *cli);
+bool vxc_namespace_must_not_create(const struct vxc_cli *cli);
 
 /* The namespace to which an administrative command is limited; NULL = none, also for "*". */
 const char *vxc_namespace_filter(const struct vxc_cli *cli);

@@ -17,7 +17,7 @@ static int list_namespaces(struct vxc_cli *cli)
     static const char *const columns[] = {"name", NULL};
     struct vxc_request request = vxc_request(VXC_CALL_NAMESPACE_LIST);
     vxc_out_begin(&cli->out, columns);
-    const int rv = vxc_cli_pages(cli, &request, on_namespace);
+    const int rv = vxc_cli_for_each_row(cli, &request, on_namespace);
     if (rv == 0 || cli->out.rows > 0) {
         vxc_out_end(&cli->out);
     }
@@ -69,7 +69,7 @@ static int run_namespace_prune(struct vxc_cli *cli)
     bool namespace_missing = false;
     int rv = vxc_namespace_set_from_argument(cli);
 
-    rv = rv != 0 ? rv : vxc_namespace_require(cli, &namespace_missing);
+    rv = rv != 0 ? rv : vxc_namespace_require_visible(cli, &namespace_missing);
     if (rv != 0 || namespace_missing) {
         return rv != 0 ? rv : VXC_EXIT_FALSE;
     }
@@ -93,7 +93,7 @@ static int run_namespace_remove(struct vxc_cli *cli)
     struct vxc_reply reply;
     int rv;
 
-    if (vxc_cli_explicit(cli, VXC_OPTION_NAMESPACE) != NULL) {
+    if (vxc_cli_explicit_option(cli, VXC_OPTION_NAMESPACE) != NULL) {
         vxc_cli_print_message(cli,
                               "--namespace is ignored: the argument names the namespace to remove");
     }
@@ -109,7 +109,7 @@ static int run_namespace_remove(struct vxc_cli *cli)
     if (!reply.found) {
         return vxc_cli_fail(cli, VXC_EXIT_FALSE, "no such namespace (see vxc namespace list)");
     }
-    vxc_cli_show_done(cli, &reply);
+    vxc_cli_show_write_index(cli, &reply);
     return VXC_EXIT_DONE;
 }
 

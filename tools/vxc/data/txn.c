@@ -32,7 +32,7 @@ static int put_reply(struct vxc_buffer *out, bool decodes, const struct vxc_requ
     if (reply->value.data != NULL) {
         rv = vxc_buffer_append(out, "{\"found\":true,", 14);
         if (rv == VXC_OK && decodes) {
-            vxc_show_members(out, "value", value);
+            vxc_typed_append_json_fields(out, "value", value);
         } else if (rv == VXC_OK) {
             rv = vxc_text_json_member(out, "value", value);
         }
@@ -47,7 +47,7 @@ static int put_reply(struct vxc_buffer *out, bool decodes, const struct vxc_requ
 }
 
 /* With `namespace_missing`, prints the replies that an empty namespace would give. */
-static int show(struct vxc_txn *t, struct vxc_reply *reply, bool namespace_missing)
+static int show_replies(struct vxc_txn *t, struct vxc_reply *reply, bool namespace_missing)
 {
     const size_t branch = reply->found ? 0 : 1;
     struct vxc_buffer out = {0};
@@ -93,7 +93,7 @@ static bool is_read_only(const struct vxc_txn *t)
 }
 
 /* In an empty namespace, every counter is 0. */
-static bool holds_when_empty(const struct vxc_condition_on *c)
+static bool holds_in_empty_namespace(const struct vxc_condition_on *c)
 {
     const bool equal = c->target == VXC_CALL_COUNTER_GET && c->number == 0;
 
@@ -116,9 +116,9 @@ static int show_empty_result(struct vxc_txn *t)
     struct vxc_reply reply = {.found = true};
 
     for (size_t i = 0; i < t->compares_count; i++) {
-        reply.found = reply.found && holds_when_empty(&t->compares[i]);
+        reply.found = reply.found && holds_in_empty_namespace(&t->compares[i]);
     }
-    return show(t, &reply, true);
+    return show_replies(t, &reply, true);
 }
 
 /* ---- the command ---- */
@@ -140,8 +140,8 @@ static int encode_condition(struct vxc_typed *typed, struct vxc_condition_on *co
 
 /* Encodes the operations for --type. Without it, checks on a terminal that Vert.x could read the
  * writes. */
-static int prepare(struct vxc_txn *t, struct vxc_typed *typed,
-                   uint64_t lost_ttls_ms[2][VXC_TRANSACTION_OPS_MAX])
+static int encode_and_check_operations(struct vxc_txn *t, struct vxc_typed *typed,
+                                       uint64_t lost_ttls_ms[2][VXC_TRANSACTION_OPS_MAX])
 {
     int rv = 0;
 
@@ -155,8 +155,8 @@ static int prepare(struct vxc_txn *t, struct vxc_typed *typed,
             (void)snprintf(location, sizeof location, "%s[%zu]", branch == 0 ? "then" : "else", i);
             rv = vxc_typed_encode(typed, &t->calls[branch][i], location);
             rv = rv != 0 ? rv
-                         : vxc_guard_operation(typed, &t->calls[branch][i], location,
-                                               &lost_ttls_ms[branch][i]);
+                         : vxc_typed_guard_check_txn_operation(typed, &t->calls[branch][i],
+                                                               location, &lost_ttls_ms[branch][i]);
         }
     }
     return rv;
@@ -175,19 +175,20 @@ static int execute(struct vxc_txn *t, struct vxc_typed *typed)
     request.then_count = t->counts[0];
     request.else_calls = t->calls[1];
     request.else_count = t->counts[1];
-    rv = prepare(t, typed, lost_ttls_ms);
+    rv = encode_and_check_operations(t, typed, lost_ttls_ms);
     rv = rv != 0 ? rv : vxc_cli_call(t->cli, &request, &reply);
     if (rv != 0) {
         return rv;
     }
     const size_t branch = reply.found ? 0 : 1;
 
-    vxc_guard_written(typed, t->calls[branch], t->counts[branch], vxc_bytes(NULL, 0));
+    vxc_typed_guard_warn_after_writes(typed, t->calls[branch], t->counts[branch],
+                                      vxc_bytes(NULL, 0));
     for (size_t i = 0; i < t->counts[branch]; i++) {
-        vxc_guard_report_ttl(typed, &t->calls[branch][i], lost_ttls_ms[branch][i],
-                             "\"keep_ttl\":true");
+        vxc_typed_guard_report_lost_ttl(typed, &t->calls[branch][i], lost_ttls_ms[branch][i],
+                                        "\"keep_ttl\":true");
     }
-    return show(t, &reply, false);
+    return show_replies(t, &reply, false);
 }
 
 static int run_txn(struct vxc_cli *cli)
@@ -203,7 +204,7 @@ static int run_txn(struct vxc_cli *cli)
     rv = vxc_typed_init(&typed, cli, true, true);
     rv = rv != 0 ? rv : vxc_txn_load(t, cli, cli->argc > 0 ? cli->argv[0] : "-");
     if (rv == 0 && is_read_only(t)) {
-        rv = vxc_namespace_check(cli, &namespace_missing);
+        rv = vxc_namespace_check_exists(cli, &namespace_missing);
     }
     if (rv == 0) {
         rv = namespace_missing ? show_empty_result(t) : execute(t, &typed);

@@ -100,13 +100,13 @@ static void put_bytes(struct watcher *w, const char *name, struct vxc_bytes byte
 }
 
 /* Appends a key or value. A terminal also gets a readable form of serialized objects. */
-static void put_stored(struct watcher *w, const char *name, struct vxc_bytes bytes)
+static void put_key_or_value(struct watcher *w, const char *name, struct vxc_bytes bytes)
 {
-    if (bytes.data != NULL &&
-        (vxc_cli_has(w->cli, VXC_OPTION_TYPE) ||
-         (vxc_out_is_interactive(&w->cli->out) && vxc_show_is_object(vxc_slice_of(bytes))))) {
+    if (bytes.data != NULL && (vxc_cli_has(w->cli, VXC_OPTION_TYPE) ||
+                               (vxc_out_is_interactive(&w->cli->out) &&
+                                vxc_typed_is_serialized_object(vxc_slice_of(bytes))))) {
         put(w, ",");
-        vxc_show_members(&w->output, name, vxc_slice_of(bytes));
+        vxc_typed_append_json_fields(&w->output, name, vxc_slice_of(bytes));
     } else {
         put_bytes(w, name, bytes);
     }
@@ -119,7 +119,7 @@ static void put_number(struct watcher *w, const char *name, int64_t number)
     put(w, text);
 }
 
-static void put_view(struct watcher *w, const char *name, struct vxc_rows view, bool pairs)
+static void put_node_list(struct watcher *w, const char *name, struct vxc_rows view, bool pairs)
 {
     struct vxc_bytes first, second;
     bool comma = false;
@@ -149,11 +149,11 @@ static void put_event(struct watcher *w, const struct vxc_notice *n)
         put_bytes(w, "node", n->key);
         put_bytes(w, "info", n->value);
         put_number(w, "epoch", n->number);
-        put_view(w, "members", n->view, false);
+        put_node_list(w, "members", n->view, false);
         break;
     case VXC_WATCHED_REGISTRATIONS:
         put_bytes(w, "address", n->name);
-        put_view(w, "registrations", n->view, true);
+        put_node_list(w, "registrations", n->view, true);
         break;
     case VXC_WATCHED_COUNTER:
         put_bytes(w, "name", n->name);
@@ -167,15 +167,15 @@ static void put_event(struct watcher *w, const struct vxc_notice *n)
         break;
     default:
         put_bytes(w, "name", n->name);
-        put_stored(w, "key", n->key);
-        put_stored(w, "value", n->value);
+        put_key_or_value(w, "key", n->key);
+        put_key_or_value(w, "value", n->value);
         break;
     }
     put_number(w, "index", (int64_t)n->index);
     put(w, "}\n");
 }
 
-static void note_connection(struct watcher *w, const struct vxc_notice *notice)
+static void track_connection_state(struct watcher *w, const struct vxc_notice *notice)
 {
     if (notice->type == VXC_NOTICE_DISCONNECTED) {
         (void)snprintf(w->disconnect_reason, sizeof w->disconnect_reason, "%s", notice->text);
@@ -194,7 +194,7 @@ static void on_notice(void *data, const struct vxc_notice *notice)
 {
     struct watcher *w = data;
 
-    note_connection(w, notice);
+    track_connection_state(w, notice);
     if (notice->type == VXC_NOTICE_SESSION_EXPIRED || notice->type == VXC_NOTICE_SESSION_CLOSED) {
         w->is_session_lost = true;
         return;
@@ -208,7 +208,7 @@ static void on_notice(void *data, const struct vxc_notice *notice)
 
 /* ---- standard output ---- */
 
-static size_t unwritten(const struct watcher *w)
+static size_t unwritten_size(const struct watcher *w)
 {
     return w->output.size - w->written;
 }
@@ -221,8 +221,8 @@ static void write_output(struct watcher *w, size_t size)
     vxc_out_plain(&w->cli->out, vxc_slice(w->output.data + w->written, size));
     vxc_out_flush_stdout();
     w->written += size;
-    if (w->written >= unwritten(w)) {
-        memmove(w->output.data, w->output.data + w->written, unwritten(w));
+    if (w->written >= unwritten_size(w)) {
+        memmove(w->output.data, w->output.data + w->written, unwritten_size(w));
         w->output.size -= w->written;
         w->written = 0;
     }
@@ -235,10 +235,10 @@ static void drain_output(struct watcher *w)
     struct pollfd out = {.fd = STDOUT_FILENO, .events = POLLOUT};
     const uint64_t until_ms = vxc_clock_now_ms() + OUTPUT_WAIT_MS;
 
-    while (
-        unwritten(w) > VXC_WATCH_OUTPUT_BYTES_MAX ||
-        (unwritten(w) > 0 && vxc_clock_now_ms() <= until_ms && poll(&out, 1, OUTPUT_WAIT_MS) > 0)) {
-        write_output(w, vxc_min_u64(unwritten(w), PIPE_BUF));
+    while (unwritten_size(w) > VXC_WATCH_OUTPUT_BYTES_MAX ||
+           (unwritten_size(w) > 0 && vxc_clock_now_ms() <= until_ms &&
+            poll(&out, 1, OUTPUT_WAIT_MS) > 0)) {
+        write_output(w, vxc_min_u64(unwritten_size(w), PIPE_BUF));
     }
 }
 
@@ -247,14 +247,14 @@ static void finish_line(struct watcher *w)
 {
     size_t size = 0;
 
-    while (size < unwritten(w) && w->output.data[w->written + size++] != '\n') {
+    while (size < unwritten_size(w) && w->output.data[w->written + size++] != '\n') {
     }
     write_output(w, size);
 }
 
 /* ---- the command ---- */
 
-static int find_kind(struct vxc_cli *cli, size_t *kind)
+static int parse_watch_kind(struct vxc_cli *cli, size_t *kind)
 {
     const char *words[KINDS_COUNT];
 
@@ -271,7 +271,7 @@ static int find_kind(struct vxc_cli *cli, size_t *kind)
                                     : "too many arguments");
         }
     }
-    const char *suggestion = vxc_text_suggest(cli->argv[0], words, KINDS_COUNT);
+    const char *suggestion = vxc_text_suggest_spelling(cli->argv[0], words, KINDS_COUNT);
     return vxc_cli_fail(
         cli, VXC_EXIT_USAGE,
         "expected map, set, multimap, counter, lock, members or registrations%s%s%s",
@@ -295,10 +295,10 @@ static int resolve_key(struct vxc_typed *typed, size_t kind, struct vxc_request 
         rv = vxc_typed_encode(typed, &read, "");
     } else if (!vxc_out_is_interactive(&typed->cli->out) ||
                !vxc_typed_sample(typed, &read, NULL, 0)->is_tagged ||
-               !vxc_typed_resolve(typed, &read)) {
+               !vxc_typed_resolve_stored_form(typed, &read)) {
         return 0;
     } else if (!vxc_bytes_equal(*key, watch->key)) {
-        vxc_show_key(&shown, vxc_slice_of(*key), "--key64");
+        vxc_typed_append_key(&shown, vxc_slice_of(*key), "--key64");
         vxc_cli_print_message(typed->cli, "using the key %.*s", (int)shown.size,
                               (const char *)shown.data);
         vxc_buffer_free(&shown);
@@ -317,12 +317,12 @@ static int add_watch(struct vxc_typed *typed, size_t kind)
     request.what = kinds[kind].watched;
     request.name = vxc_text("");
     if (cli->argc > 1) {
-        rv = vxc_cli_bytes(cli, cli->argv[1], vxc_cli_has(cli, VXC_OPTION_NAME64), false,
-                           &request.name);
+        rv = vxc_cli_argument_bytes(cli, cli->argv[1], vxc_cli_has(cli, VXC_OPTION_NAME64), false,
+                                    &request.name);
     }
     if (rv == 0 && cli->argc > 2) {
-        rv = vxc_cli_bytes(cli, cli->argv[2], vxc_cli_has(cli, VXC_OPTION_KEY64), false,
-                           &request.key);
+        rv = vxc_cli_argument_bytes(cli, cli->argv[2], vxc_cli_has(cli, VXC_OPTION_KEY64), false,
+                                    &request.key);
         rv = rv != 0 ? rv : resolve_key(typed, kind, &request);
     }
     return rv != 0 ? rv : vxc_cli_call(cli, &request, &reply);
@@ -352,9 +352,9 @@ static int watch(struct watcher *w, int signals)
 {
     struct signalfd_siginfo info;
 
-    while ((w->seen < w->count_max && !w->is_session_lost) || unwritten(w) > 0) {
+    while ((w->seen < w->count_max && !w->is_session_lost) || unwritten_size(w) > 0) {
         const int64_t wait_ms = report_outage(w);
-        const bool has_signal = vxc_cli_poll(w->cli, signals, unwritten(w) > 0 ? 0 : wait_ms);
+        const bool has_signal = vxc_cli_poll(w->cli, signals, unwritten_size(w) > 0 ? 0 : wait_ms);
 
         drain_output(w);
         if (ferror(stdout)) {
@@ -382,18 +382,18 @@ static int run_watch(struct vxc_cli *cli)
     struct vxc_typed typed;
     int rv = vxc_typed_init(&typed, cli, cli->argc > 2, false);
 
-    rv = rv != 0 ? rv : find_kind(cli, &kind);
+    rv = rv != 0 ? rv : parse_watch_kind(cli, &kind);
     if (rv == 0 && typed.encodes && kinds[kind].contains == 0) {
         rv = vxc_cli_fail(cli, VXC_EXIT_USAGE, "--type applies only to a map, set or multimap");
     }
     if (rv == 0) {
-        rv = vxc_cli_count(cli, VXC_OPTION_COUNT, 1, UINT64_MAX, UINT64_MAX, &w.count_max);
+        rv = vxc_cli_parse_count(cli, VXC_OPTION_COUNT, 1, UINT64_MAX, UINT64_MAX, &w.count_max);
     }
     if (rv == 0) {
-        rv = vxc_cli_lease(cli, &lease_ms);
+        rv = vxc_cli_parse_lease(cli, &lease_ms);
     }
     if (rv == 0) {
-        rv = vxc_namespace_check(cli, &is_new);
+        rv = vxc_namespace_check_exists(cli, &is_new);
     }
     if (rv == 0 && is_new) {
         /* a watch needs a session, so it creates a namespace that does not exist yet */
@@ -401,10 +401,10 @@ static int run_watch(struct vxc_cli *cli)
             cli, "creating the namespace for this watch; it remains after the watch exits");
     }
     if (rv == 0) {
-        rv = vxc_cli_signals(cli, 0, &signals);
+        rv = vxc_cli_open_signal_fd(cli, 0, &signals);
     }
     if (rv == 0) {
-        rv = vxc_cli_session(cli, lease_ms);
+        rv = vxc_cli_open_session(cli, lease_ms);
     }
     if (rv == 0) {
         cli->data = &w;

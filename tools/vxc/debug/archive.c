@@ -18,12 +18,12 @@ struct vxc_archive {
 };
 
 /* The POSIX.1-1988 (ustar) header: strings and octal numbers at fixed offsets. */
-struct header {
+struct tar_header {
     char name[100], mode[8], uid[8], gid[8], size[12], mtime[12], checksum[8], type;
     char link[100], magic[6], version[2], user[32], group[32], major[8], minor[8], prefix[155];
     char rest[12];
 };
-static_assert(sizeof(struct header) == BLOCK_SIZE, "a header is a block");
+static_assert(sizeof(struct tar_header) == BLOCK_SIZE, "a header is a block");
 
 struct vxc_archive *vxc_archive_begin(int fd, const char *directory)
 {
@@ -50,7 +50,7 @@ static void write_bytes(struct vxc_archive *archive, const void *bytes, size_t s
 void vxc_archive_add(struct vxc_archive *archive, const char *name, struct vxc_slice bytes)
 {
     static const char zeros[BLOCK_SIZE];
-    struct header h = {.type = '0', .magic = "ustar", .version = {'0', '0'}};
+    struct tar_header h = {.type = '0', .magic = "ustar", .version = {'0', '0'}};
     unsigned sum = 0;
 
     (void)snprintf(h.name, sizeof h.name, "%s/%s", archive->directory, name);

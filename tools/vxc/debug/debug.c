@@ -37,7 +37,7 @@ static const struct part {
 
 enum { PARTS = sizeof parts / sizeof parts[0], FILES_MAX = PARTS + 4 };
 
-struct debug {
+struct debug_bundle {
     struct vxc_cli *cli;
     struct vxc_doctor doctor;
     const char *path; /* "-" = standard output */
@@ -52,7 +52,8 @@ struct debug {
 
 /* ---- gathering ---- */
 
-static struct vxc_buffer *add_file(struct debug *g, const char *name, const char *description)
+static struct vxc_buffer *add_file(struct debug_bundle *g, const char *name,
+                                   const char *description)
 {
     g->files[g->count].name = name;
     g->files[g->count].description = description;
@@ -60,7 +61,8 @@ static struct vxc_buffer *add_file(struct debug *g, const char *name, const char
 }
 
 /* If memory runs out, the file stays empty. */
-static void add_json(struct debug *g, const char *name, const char *description, json_t *value)
+static void add_json(struct debug_bundle *g, const char *name, const char *description,
+                     json_t *value)
 {
     char *text = vxc_redact_json(value) ? json_dumps(value, JSON_INDENT(1)) : NULL;
     struct vxc_buffer *bytes = add_file(g, name, description);
@@ -90,7 +92,7 @@ static json_t *status_json(const struct vxc_status_poll *status_poll)
     return json_pack("{s:s, s:o}", "time", time_text, "members", list);
 }
 
-static void add_parts(struct debug *g)
+static void add_host_diagnostics(struct debug_bundle *g)
 {
     for (size_t i = 0; i < PARTS; i++) {
         struct vxc_buffer *bytes = add_file(g, parts[i].name, parts[i].description);
@@ -113,10 +115,10 @@ static void add_parts(struct debug *g)
     }
 }
 
-static int gather(struct debug *g)
+static int gather_diagnostics(struct debug_bundle *g)
 {
     struct vxc_status_poll *status_poll = &g->doctor.status_poll;
-    int rv = vxc_doctor_examine(&g->doctor, g->cli);
+    int rv = vxc_doctor_run_checks(&g->doctor, g->cli);
     const uint64_t began_ms = vxc_clock_now_ms();
 
     if (rv != 0) {
@@ -124,7 +126,7 @@ static int gather(struct debug *g)
     }
     add_json(g, "status-1.json", "status of all members", status_json(status_poll));
     add_json(g, "doctor.json", "findings of vxc doctor", vxc_doctor_json(&g->doctor));
-    add_parts(g);
+    add_host_diagnostics(g);
     if (g->cli->client != NULL) {
         const uint64_t took_ms = vxc_clock_now_ms() - began_ms;
 
@@ -143,7 +145,7 @@ static int gather(struct debug *g)
 
 /* ---- writing ---- */
 
-static int open_archive(const struct debug *g, struct vxc_atomic_file *file, int *fd)
+static int open_archive(const struct debug_bundle *g, struct vxc_atomic_file *file, int *fd)
 {
     struct vxc_error err = {0};
     struct stat status;
@@ -171,7 +173,7 @@ static int open_archive(const struct debug *g, struct vxc_atomic_file *file, int
     return 0;
 }
 
-static int write_archive(struct debug *g, int fd)
+static int write_archive(struct debug_bundle *g, int fd)
 {
     struct vxc_archive *archive = vxc_archive_begin(fd, g->directory);
     int error;
@@ -188,7 +190,7 @@ static int write_archive(struct debug *g, int fd)
 }
 
 /* Lists the contents, so that the user can decide whether to share the archive. */
-static void print_summary(const struct debug *g)
+static void print_summary(const struct debug_bundle *g)
 {
     for (size_t i = 0; i < g->count; i++) {
         vxc_cli_print_message(g->cli, "  %-14s %8zu bytes  %s", g->files[i].name,
@@ -210,7 +212,7 @@ static void print_summary(const struct debug *g)
     }
 }
 
-static void choose_archive_name(struct debug *g)
+static void choose_archive_name(struct debug_bundle *g)
 {
     const time_t now = time(NULL);
     struct tm utc;
@@ -223,7 +225,7 @@ static void choose_archive_name(struct debug *g)
 
 static int run(struct vxc_cli *cli)
 {
-    struct debug *g = vxc_calloc(1, sizeof *g);
+    struct debug_bundle *g = vxc_calloc(1, sizeof *g);
     struct vxc_atomic_file file = {.fd = -1};
     struct vxc_error err = {0};
     int fd = -1;
@@ -236,7 +238,7 @@ static int run(struct vxc_cli *cli)
     choose_archive_name(g);
     rv = open_archive(g, &file, &fd); /* first, to fail early */
     if (rv == 0) {
-        rv = gather(g);
+        rv = gather_diagnostics(g);
         if (rv == 0) {
             rv = write_archive(g, fd);
         } else {

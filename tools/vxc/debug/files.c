@@ -25,7 +25,7 @@ static const char *const known_names[] = {
     "N-N.log", "base-a", "base-b", "compact", "data.mdb", "epoch-N-after-N-last-N", "image",
     "image.source", "lock.mdb", "old", "part", "vote-a", "vote-b"};
 
-static bool matches(const char *pattern, const char *name)
+static bool matches_name_pattern(const char *pattern, const char *name)
 {
     for (; *pattern != '\0'; pattern++) {
         const size_t size = *pattern == 'N' ? strspn(name, "0123456789") : *pattern == *name;
@@ -38,10 +38,10 @@ static bool matches(const char *pattern, const char *name)
     return *name == '\0' || strcmp(name, ".part") == 0;
 }
 
-static bool is_known(const char *name)
+static bool is_known_file_name(const char *name)
 {
     for (size_t i = 0; i < sizeof known_names / sizeof known_names[0]; i++) {
-        if (matches(known_names[i], name)) {
+        if (matches_name_pattern(known_names[i], name)) {
             return true;
         }
     }
@@ -71,7 +71,7 @@ static void write_directory(int dir_fd, const char *path, int depth, unsigned *f
     while ((entry = readdir(stream)) != NULL && *files < FILES_MAX) {
         const char *name = entry->d_name;
         struct stat st;
-        const bool shown = is_known(name);
+        const bool shown = is_known_file_name(name);
 
         if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0 ||
             fstatat(dirfd(stream), name, &st, AT_SYMLINK_NOFOLLOW) != 0) {
@@ -120,7 +120,7 @@ void vxc_debug_write_state(void *data, FILE *out)
     if (rv == 0) {
         vxc_store_print_statistics(vxc_inspection_env(view), out);
     }
-    if (vxc_state_view_check(view, rv, &err) != 0) {
+    if (vxc_state_view_check_valid(view, rv, &err) != 0) {
         (void)fprintf(out, "cannot access the state: %s\n", err.text);
     }
     (void)fflush(out);

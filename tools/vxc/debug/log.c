@@ -83,9 +83,9 @@ static size_t value_size(const char *value)
 
 /* Truncates the value where a user's key begins; a corruption error, for example, contains the key
  * of the corrupt row. */
-static void put_value(const char *value, size_t size, FILE *out)
+static void put_redacted_value(const char *value, size_t size, FILE *out)
 {
-    const size_t kept = vxc_redact_prefix_size(value, size);
+    const size_t kept = vxc_redact_safe_prefix_size(value, size);
 
     (void)fwrite(value, 1, kept, out);
     if (kept < size) {
@@ -95,7 +95,7 @@ static void put_value(const char *value, size_t size, FILE *out)
 
 /* Writes a line up to its first private field, because a value with spaces could be mistaken for
  * further fields. */
-static void put_line(const char *line, FILE *out)
+static void put_redacted_line(const char *line, FILE *out)
 {
     const char *at = line;
 
@@ -114,7 +114,7 @@ static void put_line(const char *line, FILE *out)
             break;
         }
         (void)fwrite(at, 1, name + 1, out);
-        put_value(value, size, out);
+        put_redacted_value(value, size, out);
         at = value + size;
     }
     (void)fputc('\n', out);
@@ -141,7 +141,7 @@ static void put_json(const char *line, FILE *out)
 }
 
 /* An event line is "2026-03-01T12:00:00.000Z warn …", "time=…", or a JSON object. */
-static bool is_event(const char *line)
+static bool is_event_line(const char *line)
 {
     return (isdigit((unsigned char)line[0]) && line[4] == '-' && strlen(line) > 24 &&
             line[10] == 'T') ||
@@ -162,7 +162,7 @@ static bool is_startup_message(const char *line)
  * value. */
 static void put_startup_message(const char *line, FILE *out)
 {
-    const size_t size = vxc_redact_prefix_size(line, strcspn(line, "\""));
+    const size_t size = vxc_redact_safe_prefix_size(line, strcspn(line, "\""));
 
     (void)fprintf(out, "%.*s%s\n", (int)size, line, line[size] != '\0' ? VXC_DEBUG_LEFT_OUT : "");
 }
@@ -195,12 +195,12 @@ static void put_lines(FILE *log, FILE *out)
         }
         if (is_startup_message(at)) {
             put_startup_message(at, out);
-        } else if (strlen(at) < 12 || !is_event(at)) {
+        } else if (strlen(at) < 12 || !is_event_line(at)) {
             others++;
         } else if (at[0] == '{') {
             put_json(at, out);
         } else {
-            put_line(at, out);
+            put_redacted_line(at, out);
         }
     }
     (void)fprintf(out, "%lu other lines " VXC_DEBUG_LEFT_OUT "\n", others);

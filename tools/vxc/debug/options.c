@@ -19,7 +19,7 @@ enum {
 
 #define PREFIX "VERTX_CLUSTER_"
 
-struct options {
+struct option_report {
     FILE *out;
     bool given[VXC_OPTIONS_MAX]; /* already set by a source of higher precedence */
     char config_path[PATH_MAX];  /* the value of --config */
@@ -59,7 +59,7 @@ static bool is_single_word(const char *value)
     return size <= VALUE_SIZE_MAX && strcspn(value, "\r\n\t ") == size;
 }
 
-static void write_row(struct options *o, const char *name, bool is_shown, const char *value,
+static void write_row(struct option_report *o, const char *name, bool is_shown, const char *value,
                       const char *source, bool is_overridden)
 {
     (void)fprintf(o->out, "%-22s %-40s %s%s\n", name,
@@ -68,7 +68,8 @@ static void write_row(struct options *o, const char *name, bool is_shown, const 
 }
 
 /* The name of an unknown option may be a secret too. */
-static void write_option(struct options *o, const char *name, const char *value, const char *source)
+static void write_option(struct option_report *o, const char *name, const char *value,
+                         const char *source)
 {
     struct vxc_config_description option;
     const int at = find_option(name, &option);
@@ -100,7 +101,7 @@ static size_t read_proc_strings(int pid, const char *name, char *strings)
     return size;
 }
 
-static void write_flags(struct options *o, const char *strings, size_t size)
+static void write_flags(struct option_report *o, const char *strings, size_t size)
 {
     for (const char *at = strings; at < strings + size; at += strlen(at) + 1) {
         const size_t length = strcspn(at, "=");
@@ -126,7 +127,7 @@ static void write_flags(struct options *o, const char *strings, size_t size)
     }
 }
 
-static void write_variable(struct options *o, const char *text)
+static void write_variable(struct option_report *o, const char *text)
 {
     const size_t length = strcspn(text, "=");
     char variable[NAME_SIZE];
@@ -158,7 +159,7 @@ static int on_setting(void *data, unsigned line, const char *written, const char
 }
 
 /* A relative --config path is resolved against the node's working directory. */
-static void write_config_file(struct options *o, int pid)
+static void write_config_file(struct option_report *o, int pid)
 {
     char path[PATH_MAX + 64];
     struct vxc_buffer text = {0};
@@ -185,7 +186,7 @@ void vxc_debug_write_options(void *data, FILE *out)
 {
     static char strings[PROC_FILE_SIZE_MAX + 1];
     const struct vxc_doctor *d = data;
-    struct options o = {.out = out};
+    struct option_report o = {.out = out};
 
     if (d->pid == 0) {
         (void)fprintf(out, "No visible node is running on %s. Variables of the calling shell:\n",

@@ -8,23 +8,23 @@
  * old log lines, and in the status of members that are not yet upgraded. */
 #define LEGACY_KEY_PREFIX "key "
 
-static size_t size_through_marker(const char *text, size_t size, const char *marker)
+static size_t size_through_substring(const char *text, size_t size, const char *marker)
 {
     const char *at = memmem(text, size, marker, strlen(marker));
 
     return at == NULL ? size : (size_t)(at - text) + strlen(marker);
 }
 
-size_t vxc_redact_prefix_size(const char *text, size_t size)
+size_t vxc_redact_safe_prefix_size(const char *text, size_t size)
 {
-    return size_through_marker(text, size_through_marker(text, size, VXC_ERROR_KEY_FIELD),
-                               LEGACY_KEY_PREFIX);
+    return size_through_substring(text, size_through_substring(text, size, VXC_ERROR_KEY_FIELD),
+                                  LEGACY_KEY_PREFIX);
 }
 
 static bool redact_string(json_t *string)
 {
     const char *text = json_string_value(string);
-    const size_t kept = vxc_redact_prefix_size(text, json_string_length(string));
+    const size_t kept = vxc_redact_safe_prefix_size(text, json_string_length(string));
 
     if (kept == json_string_length(string)) {
         return true;

@@ -17,7 +17,7 @@ enum { DAY_S = 24 * 3600 };
 /* ---- the health rules ---- */
 
 /* A check can pass on this host and still have a finding in the cluster. */
-static void remove_passed(struct vxc_doctor *d, const char *check)
+static void remove_passed_check(struct vxc_doctor *d, const char *check)
 {
     for (size_t i = json_array_size(d->passed); i-- > 0;) {
         const json_t *passed = json_object_get(json_array_get(d->passed, i), "check");
@@ -32,7 +32,7 @@ static void add_finding(struct vxc_doctor *d, const struct vxc_finding *f)
 {
     const bool is_remote = (f->rule->flags & VXC_RULE_ON_HOST) == 0;
 
-    remove_passed(d, f->rule->doctor_check);
+    remove_passed_check(d, f->rule->doctor_check);
     if (f->address != NULL) {
         vxc_doctor_add_finding(d, f->severity, f->rule->doctor_check, "member %s at %s: %s",
                                f->members, f->address, f->cause);
@@ -45,7 +45,7 @@ static void add_finding(struct vxc_doctor *d, const struct vxc_finding *f)
     (void)json_object_set_new(d->last_finding, "name", json_string(f->rule->name));
 }
 
-static bool has_passed(const struct vxc_diagnosis *diagnosis, const char *check)
+static bool check_has_passed(const struct vxc_diagnosis *diagnosis, const char *check)
 {
     for (size_t i = 0; i < diagnosis->count; i++) {
         if (strcmp(diagnosis->findings[i].rule->doctor_check, check) == 0) {
@@ -55,26 +55,27 @@ static bool has_passed(const struct vxc_diagnosis *diagnosis, const char *check)
     return true;
 }
 
-static void add_passed(struct vxc_doctor *d, const struct vxc_diagnosis *diagnosis)
+static void add_passed_cluster_checks(struct vxc_doctor *d, const struct vxc_diagnosis *diagnosis)
 {
     const struct vxc_topology *t = &diagnosis->topology;
     const bool is_complete =
         diagnosis->lost == 0 && vxc_diagnosis_find(diagnosis, "member_not_polled") == NULL;
 
-    if (t->voters > 1 && diagnosis->has_primary && has_passed(diagnosis, "voters")) {
+    if (t->voters > 1 && diagnosis->has_primary && check_has_passed(diagnosis, "voters")) {
         vxc_doctor_add_passed(d, "voters", "%zu, of which %zu may fail", t->voters,
                               (t->voters - 1) / 2);
     }
-    if (has_passed(diagnosis, "versions")) {
+    if (check_has_passed(diagnosis, "versions")) {
         vxc_doctor_add_passed(d, "versions", "%s%s", t->source->version,
                               t->members <= 1 ? ""
                               : is_complete   ? " on all members"
                                               : " on the responding members");
     }
-    if (t->source->certificate.until_s != VXC_UNKNOWN && has_passed(diagnosis, "certificates")) {
+    if (t->source->certificate.until_s != VXC_UNKNOWN &&
+        check_has_passed(diagnosis, "certificates")) {
         vxc_doctor_add_passed(d, "certificates", "valid until %s", t->source->certificate.until);
     }
-    if (t->count > 1 && t->primary_id != 0 && has_passed(diagnosis, "sites")) {
+    if (t->count > 1 && t->primary_id != 0 && check_has_passed(diagnosis, "sites")) {
         vxc_doctor_add_passed(d, "sites", "%zu, in epoch %" PRIu64, t->count, t->epoch);
     }
 }
@@ -91,7 +92,7 @@ static void check_clock(struct vxc_doctor *d)
         clocks += r->parsed != NULL && r->parsed->clock_ms != VXC_UNKNOWN;
     }
     if (clocks > 1) {
-        if (has_passed(&d->diagnosis, "clocks")) {
+        if (check_has_passed(&d->diagnosis, "clocks")) {
             vxc_doctor_add_passed(d, "clocks", "no difference above %d s",
                                   VXC_HEALTH_SKEW_NOTICE_MS / 1000);
         }
@@ -100,14 +101,15 @@ static void check_clock(struct vxc_doctor *d)
     } else if (adjtimex(&kernel) >= 0 && (kernel.status & STA_UNSYNC) == 0) {
         vxc_doctor_add_passed(d, "clock", "synchronized");
     } else {
-        vxc_doctor_add_unknown(d, "clock", "the kernel does not report it as synchronized (NTP)");
+        vxc_doctor_add_inconclusive(d, "clock",
+                                    "the kernel does not report it as synchronized (NTP)");
     }
 }
 
 /* A node that holds its directory lock but does not respond is hung or starting. Otherwise, a
  * missing response is a finding only if the user set the endpoints, because a directory may be
  * checked before its node starts. */
-static void check_response(struct vxc_doctor *d)
+static void check_node_responds(struct vxc_doctor *d)
 {
     const bool has_responded = d->cause != VXC_FAILURE_OTHER && d->cause != VXC_FAILURE_DISCOVERING;
 
@@ -149,7 +151,7 @@ static void on_certificate(void *data, const struct vxc_tls_certificate *certifi
         is_authority ? certificate->file : "", certificate->names, llabs(left_s) / DAY_S);
     if (is_authority) {
         vxc_doctor_advise(data, VXC_ADVICE_ROTATE_CA, "vxc cert init new");
-    } else if (vxc_start_put_word(&name, certificate->names) == 0 &&
+    } else if (vxc_cmdline_put_word(&name, certificate->names) == 0 &&
                vxc_buffer_put_u8(&name, 0) == 0) {
         vxc_doctor_advise(data, VXC_ADVICE_RENEW, "vxc cert issue certs %s",
                           (const char *)name.data);
@@ -164,14 +166,14 @@ static void check_client_certificates(struct vxc_doctor *d)
     struct vxc_error err;
 
     if (directory != NULL && directory[0] != '\0' &&
-        vxc_tls_describe(directory, d, on_certificate, &err) != 0) {
-        vxc_doctor_add_unknown(d, "certificates", "%s", err.text);
+        vxc_tls_describe_certificates(directory, d, on_certificate, &err) != 0) {
+        vxc_doctor_add_inconclusive(d, "certificates", "%s", err.text);
     }
 }
 
-static void check_fence(struct vxc_doctor *d)
+static void check_removed_by_failover(struct vxc_doctor *d)
 {
-    struct vxc_fence fence;
+    struct vxc_failover_removal fence;
     struct vxc_error err;
     const int rv = vxc_fence_read(d->data_dir, &fence, &err);
 
@@ -187,7 +189,7 @@ static void check_fence(struct vxc_doctor *d)
             "writes that only it has",
             "vxc site lost-writes --data %s", d->quoted_data_dir);
     } else if (rv == VXC_ECORRUPT) {
-        vxc_doctor_add_unknown(d, "fenced", "%s", err.text);
+        vxc_doctor_add_inconclusive(d, "fenced", "%s", err.text);
     }
 }
 
@@ -197,10 +199,10 @@ void vxc_doctor_check_cluster(struct vxc_doctor *d)
         for (size_t i = 0; i < d->diagnosis.count; i++) {
             add_finding(d, &d->diagnosis.findings[i]);
         }
-        add_passed(d, &d->diagnosis);
+        add_passed_cluster_checks(d, &d->diagnosis);
     }
     check_clock(d);
-    check_response(d);
+    check_node_responds(d);
     check_client_certificates(d);
-    check_fence(d);
+    check_removed_by_failover(d);
 }

@@ -65,7 +65,7 @@ static int put_option(struct vxc_buffer *out, const char *option, const char *va
 {
     int rv = vxc_buffer_append(out, option, strlen(option));
 
-    return rv != 0 ? rv : vxc_start_put_word(out, value);
+    return rv != 0 ? rv : vxc_cmdline_put_word(out, value);
 }
 
 /* Builds the command prefix with which suggested commands reach the same cluster. */
@@ -120,7 +120,7 @@ int vxc_doctor_poll_cluster(struct vxc_doctor *d)
         return rv;
     }
     if (!found) {
-        vxc_doctor_add_unknown(
+        vxc_doctor_add_inconclusive(
             d, "server",
             "not found: neither -e nor VERTX_CLUSTER_ENDPOINTS is set, and no node "
             "uses %s; only this host was checked",
@@ -128,7 +128,7 @@ int vxc_doctor_poll_cluster(struct vxc_doctor *d)
         return 0;
     }
     cli->timeout_ms = cli->timeout_ms < VXC_STATUS_POLL_MS ? cli->timeout_ms : VXC_STATUS_POLL_MS;
-    rv = vxc_cli_client(cli);
+    rv = vxc_cli_ensure_client(cli);
     if (rv != 0) {
         return rv;
     }
@@ -143,13 +143,14 @@ int vxc_doctor_poll_cluster(struct vxc_doctor *d)
         rv = poll_members(d);
     }
     if (rv == 0 && !has_any_response(d) && code == VXC_EDENIED) {
-        vxc_doctor_add_unknown(d, "server", "%s denies access; the cluster was not checked",
-                               cli->endpoints);
+        vxc_doctor_add_inconclusive(d, "server", "%s denies access; the cluster was not checked",
+                                    cli->endpoints);
     } else if (rv == 0 && !has_any_response(d)) {
         const char *why = vxc_client_message(cli->client);
 
-        vxc_doctor_add_unknown(d, "server", "cannot reach %s (%s); the cluster was not checked",
-                               cli->endpoints, why[0] != '\0' ? why : vxc_strerror(code));
+        vxc_doctor_add_inconclusive(d, "server",
+                                    "cannot reach %s (%s); the cluster was not checked",
+                                    cli->endpoints, why[0] != '\0' ? why : vxc_strerror(code));
     }
     return rv;
 }

@@ -132,12 +132,12 @@ static void inspect_volume(void *data, FILE *out)
 
 /* ---- file system ---- */
 
-static bool is_type(const struct volume_info *s, const char *name)
+static bool has_file_system_type(const struct volume_info *s, const char *name)
 {
     return strcmp(s->type, name) == 0;
 }
 
-static void advise_to_move(struct vxc_doctor *d)
+static void advise_moving_to_local_disk(struct vxc_doctor *d)
 {
     if (d->has_data) {
         vxc_doctor_advise(
@@ -158,11 +158,12 @@ static void check_file_system(struct vxc_doctor *d, const struct volume_info *s)
             d, VXC_CRITICAL, "file system",
             "%s is on a network file system (%s), which lacks the guarantees that a node needs",
             d->data_dir, s->type);
-    } else if (is_type(s, "tmpfs") || is_type(s, "ramfs")) {
+    } else if (has_file_system_type(s, "tmpfs") || has_file_system_type(s, "ramfs")) {
         vxc_doctor_add_finding(d, VXC_CRITICAL, "file system",
                                "%s is in memory (%s): the data is lost when the host restarts",
                                d->data_dir, s->type);
-    } else if (is_type(s, "overlay") || is_type(s, "aufs") || is_type(s, "fuse.fuse-overlayfs")) {
+    } else if (has_file_system_type(s, "overlay") || has_file_system_type(s, "aufs") ||
+               has_file_system_type(s, "fuse.fuse-overlayfs")) {
         vxc_doctor_add_finding(
             d, VXC_CRITICAL, "file system",
             "%s is in a container's writable layer (%s): the data is deleted with the "
@@ -176,7 +177,7 @@ static void check_file_system(struct vxc_doctor *d, const struct volume_info *s)
         vxc_doctor_add_passed(d, "file system", "%s", s->type[0] != '\0' ? s->type : "local");
         return;
     }
-    advise_to_move(d);
+    advise_moving_to_local_disk(d);
 }
 
 static void check_mount(struct vxc_doctor *d, const struct volume_info *s)
@@ -214,7 +215,7 @@ static int64_t days_until_full(const struct volume_info *s)
 
 static void check_free_space(struct vxc_doctor *d, const struct volume_info *s)
 {
-    const struct vxc_doctor_size free_space = vxc_doctor_size(s->free_bytes);
+    const struct vxc_doctor_size_text free_space = vxc_doctor_size_text(s->free_bytes);
     char forecast[64] = "";
     const int64_t days = days_until_full(s);
 
@@ -262,9 +263,9 @@ void vxc_doctor_check_disk(struct vxc_doctor *d)
                                INSPECT_TIMEOUT_MS / 1000);
         vxc_doctor_advise(d, "check the kernel log", "dmesg | tail -n 30");
     } else if (s.error != 0) {
-        vxc_doctor_add_unknown(d, "file system",
-                               "%s: %s; run as root or as the user that runs vxcd", d->data_dir,
-                               strerror(s.error));
+        vxc_doctor_add_inconclusive(d, "file system",
+                                    "%s: %s; run as root or as the user that runs vxcd",
+                                    d->data_dir, strerror(s.error));
     } else {
         check_file_system(d, &s);
         check_mount(d, &s);

@@ -70,7 +70,7 @@ void vxc_doctor_add_passed(struct vxc_doctor *d, const char *check, const char *
     va_end(args);
 }
 
-void vxc_doctor_add_unknown(struct vxc_doctor *d, const char *check, const char *format, ...)
+void vxc_doctor_add_inconclusive(struct vxc_doctor *d, const char *check, const char *format, ...)
 {
     va_list args;
 
@@ -79,10 +79,10 @@ void vxc_doctor_add_unknown(struct vxc_doctor *d, const char *check, const char 
     va_end(args);
 }
 
-struct vxc_doctor_size vxc_doctor_size(uint64_t bytes)
+struct vxc_doctor_size_text vxc_doctor_size_text(uint64_t bytes)
 {
     static const char *const units[] = {"bytes", "KiB", "MiB", "GiB", "TiB", "PiB"};
-    struct vxc_doctor_size size;
+    struct vxc_doctor_size_text size;
     double number = (double)bytes;
     size_t unit = 0;
 
@@ -97,7 +97,7 @@ struct vxc_doctor_size vxc_doctor_size(uint64_t bytes)
 
 /* ---- running the checks ---- */
 
-int vxc_doctor_examine(struct vxc_doctor *d, struct vxc_cli *cli)
+int vxc_doctor_run_checks(struct vxc_doctor *d, struct vxc_cli *cli)
 {
     enum { FLUSH_TIMEOUT_MS = 8000 }; /* a healthy disk takes a few ms, and 500 at worst */
     const bool has_shorter_timeout =
@@ -113,12 +113,12 @@ int vxc_doctor_examine(struct vxc_doctor *d, struct vxc_cli *cli)
     if (d->findings == NULL || d->passed == NULL || d->unknown == NULL) {
         return vxc_cli_fail_code(cli, VXC_ENOMEM, "");
     }
-    rv = vxc_doctor_find_target(d);
+    rv = vxc_doctor_find_node_and_cluster(d);
     if (rv != 0) {
         return rv;
     }
     if (d->is_client) {
-        vxc_doctor_add_unknown(
+        vxc_doctor_add_inconclusive(
             d, "host",
             "no local node was found, so disk, limits and memory were not checked; "
             "to check them for a server, pass --data DIRECTORY");
@@ -234,7 +234,7 @@ static int run(struct vxc_cli *cli)
     if (d == NULL) {
         return vxc_cli_fail_code(cli, VXC_ENOMEM, "");
     }
-    rv = vxc_doctor_examine(d, cli);
+    rv = vxc_doctor_run_checks(d, cli);
     if (rv == 0) {
         report = vxc_doctor_json(d);
         if (cli->out.mode == VXC_OUT_JSON) {

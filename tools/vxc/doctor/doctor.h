@@ -41,7 +41,7 @@ struct vxc_doctor {
 
 /* Runs all checks. Returns 0, or an exit status after printing the error. Call vxc_doctor_free() in
  * either case. */
-int vxc_doctor_examine(struct vxc_doctor *d, struct vxc_cli *cli);
+int vxc_doctor_run_checks(struct vxc_doctor *d, struct vxc_cli *cli);
 /* Returns `status`, unless the cluster denied access: then prints that error and returns its exit
  * status. */
 int vxc_doctor_exit_status(const struct vxc_doctor *d, int status);
@@ -59,20 +59,20 @@ void vxc_doctor_advise(struct vxc_doctor *d, const char *advice, const char *com
     __attribute__((format(printf, 3, 4)));
 void vxc_doctor_add_passed(struct vxc_doctor *d, const char *check, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-void vxc_doctor_add_unknown(struct vxc_doctor *d, const char *check, const char *format, ...)
+void vxc_doctor_add_inconclusive(struct vxc_doctor *d, const char *check, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
 /* A human-readable size: "1.5 GiB". */
-struct vxc_doctor_size {
+struct vxc_doctor_size_text {
     char text[24];
 };
-struct vxc_doctor_size vxc_doctor_size(uint64_t bytes);
+struct vxc_doctor_size_text vxc_doctor_size_text(uint64_t bytes);
 
 /* ---- finding the node (target.c) ---- */
 
 /* Finds the data directory, the cluster and the local node. Returns 0, or an exit status after
  * printing the error. */
-int vxc_doctor_find_target(struct vxc_doctor *d);
+int vxc_doctor_find_node_and_cluster(struct vxc_doctor *d);
 /* The default data directories; ends with NULL. */
 extern const char *const vxc_doctor_default_directories[];
 /* Reads the first line of a file in a data directory; false if it is missing or empty. */

@@ -92,7 +92,7 @@ static int write_blocks(int fd, unsigned timeout_ms, struct flush_stats *f)
     return rv;
 }
 
-static void measure(void *data, FILE *out)
+static void measure_flush_latency(void *data, FILE *out)
 {
     const struct vxc_doctor *d = data;
     struct flush_stats f = {0};
@@ -106,7 +106,7 @@ static void measure(void *data, FILE *out)
     rv = dir_fd < 0 ? -1 : 0;
     if (rv == 0) {
         (void)unlinkat(dir_fd, FILE_NAME, 0); /* in case a killed run left it */
-        rv = vxc_disk_open_block(dir_fd, FILE_NAME, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW, &fd);
+        rv = vxc_disk_open_direct(dir_fd, FILE_NAME, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW, &fd);
     }
     if (rv == 0) {
         rv = vxc_disk_allocate(fd, FILE_SIZE, &reserved);
@@ -131,9 +131,9 @@ static void report_latency(struct vxc_doctor *d, const struct flush_stats *f)
     const double p50 = (double)f->p50_us / 1000, p99 = (double)f->p99_us / 1000;
 
     if (f->p50_us < P50_SLOW_US && f->p99_us < P99_SLOW_US) {
-        vxc_doctor_add_passed(d, "flushes", "fsync p50 %.1f ms, p99 %.1f ms; wrote %s to %s", p50,
-                              p99, vxc_doctor_size(FILE_SIZE + f->count * VXC_LOG_BLOCK_SIZE).text,
-                              d->data_dir);
+        vxc_doctor_add_passed(
+            d, "flushes", "fsync p50 %.1f ms, p99 %.1f ms; wrote %s to %s", p50, p99,
+            vxc_doctor_size_text(FILE_SIZE + f->count * VXC_LOG_BLOCK_SIZE).text, d->data_dir);
         return;
     }
     vxc_doctor_add_finding(
@@ -151,11 +151,12 @@ static void report_node_latency(struct vxc_doctor *d, int error)
     const json_t *log = json_object_get(d->status, "log");
 
     if (log == NULL) {
-        vxc_doctor_add_unknown(d, "flushes", "%s: %s; run as root or as the user that runs vxcd",
-                               d->data_dir, strerror(error));
+        vxc_doctor_add_inconclusive(d, "flushes",
+                                    "%s: %s; run as root or as the user that runs vxcd",
+                                    d->data_dir, strerror(error));
         return;
     }
-    vxc_doctor_add_unknown(
+    vxc_doctor_add_inconclusive(
         d, "flushes",
         "%s: %s; the node reports %.1f ms for its last fsync and a maximum of %.1f "
         "ms since it started",
@@ -169,7 +170,7 @@ void vxc_doctor_check_flushes(struct vxc_doctor *d)
     struct vxc_buffer output = {0};
     struct flush_stats f = {0};
     const enum vxc_subprocess_result result =
-        vxc_subprocess_run(measure, d, d->flush_timeout_ms, &output);
+        vxc_subprocess_run(measure_flush_latency, d, d->flush_timeout_ms, &output);
 
     if (result == VXC_SUBPROCESS_FAILED) {
         (void)snprintf(path, sizeof path, "%s/" FILE_NAME, d->data_dir);
@@ -186,7 +187,7 @@ void vxc_doctor_check_flushes(struct vxc_doctor *d)
             d->flush_timeout_ms / 1000.0);
         vxc_doctor_advise(d, "check the kernel log", "dmesg | tail -n 30");
     } else if (f.error == ENOSPC || f.error == EDQUOT || f.error == EROFS) {
-        vxc_doctor_add_unknown(d, "flushes", "%s: %s", d->data_dir, strerror(f.error));
+        vxc_doctor_add_inconclusive(d, "flushes", "%s: %s", d->data_dir, strerror(f.error));
     } else if (f.error != 0 && f.error != EACCES && f.error != EPERM) {
         vxc_doctor_add_finding(d, VXC_CRITICAL, "flushes", "a test write to %s failed: %s",
                                d->data_dir, strerror(f.error));

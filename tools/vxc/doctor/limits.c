@@ -102,14 +102,14 @@ static void check_size_limits(struct vxc_doctor *d)
             d, VXC_WARNING, "address space",
             "the limit is %s; the whole state is memory-mapped, so it can grow to only "
             "a part of that",
-            vxc_doctor_size(soft).text);
+            vxc_doctor_size_text(soft).text);
         advise_raising_limit(d, "LimitAS", "v", "unlimited");
     }
     if (read_limit(d, "Max file size", &soft, &hard) && soft != UINT64_MAX) {
         vxc_doctor_add_finding(
             d, VXC_WARNING, "file size",
             "the limit is %s; the node exits when its state file reaches that size",
-            vxc_doctor_size(soft).text);
+            vxc_doctor_size_text(soft).text);
         advise_raising_limit(d, "LimitFSIZE", "f", "unlimited");
     }
 }

@@ -25,7 +25,7 @@ static void check_budget(struct vxc_doctor *d)
             d, VXC_CRITICAL, "memory",
             "the node may use %s, but only %s is available; it risks being killed by "
             "the OOM killer",
-            vxc_doctor_size(budget).text, vxc_doctor_size(available).text);
+            vxc_doctor_size_text(budget).text, vxc_doctor_size_text(available).text);
         if (d->unit[0] != '\0') {
             vxc_doctor_advise(
                 d, "remove --memory from the unit; the default is half of the available memory",
@@ -41,9 +41,10 @@ static void check_budget(struct vxc_doctor *d)
     }
     if (budget > 0) {
         vxc_doctor_add_passed(d, "memory", "the node uses up to %s of %s",
-                              vxc_doctor_size(budget).text, vxc_doctor_size(available).text);
+                              vxc_doctor_size_text(budget).text,
+                              vxc_doctor_size_text(available).text);
     } else {
-        vxc_doctor_add_passed(d, "memory", "%s", vxc_doctor_size(available).text);
+        vxc_doctor_add_passed(d, "memory", "%s", vxc_doctor_size_text(available).text);
     }
 }
 
@@ -62,7 +63,7 @@ static void check_swap(struct vxc_doctor *d)
             d, VXC_WARNING, "swap",
             "%s of the node's memory is swapped out; it stalls while paging in, and "
             "other members may consider it failed",
-            vxc_doctor_size(swapped).text);
+            vxc_doctor_size_text(swapped).text);
         if (d->unit[0] != '\0') {
             vxc_doctor_advise(d, "disable swap for the service",
                               "systemctl set-property %s MemorySwapMax=0", d->unit);
@@ -87,7 +88,7 @@ static void check_huge_pages(struct vxc_doctor *d)
             d, VXC_NOTICE, "huge pages",
             "transparent huge pages are disabled; they would speed up reads of the "
             "node's %s of cached rows by about a third",
-            vxc_doctor_size(used).text);
+            vxc_doctor_size_text(used).text);
         vxc_doctor_advise(d, "enable them in madvise mode and restart the node",
                           "echo madvise >/sys/kernel/mm/transparent_hugepage/enabled");
     }

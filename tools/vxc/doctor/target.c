@@ -52,7 +52,7 @@ static bool is_data_directory(const char *path)
 }
 
 /* False only if the process's descriptors can be inspected and none of them refers to the file. */
-static bool may_have_open(int pid, const struct stat *file)
+static bool process_may_have_file_open(int pid, const struct stat *file)
 {
     char path[64];
     const struct dirent *entry;
@@ -101,7 +101,7 @@ static int find_lock_holder(const char *data)
         }
         /* On btrfs and overlayfs, stat() can report a different device than /proc/locks. */
         if (makedev(device_major, device_minor) == st.st_dev ||
-            (holder == 0 && may_have_open(pid, &st))) {
+            (holder == 0 && process_may_have_file_open(pid, &st))) {
             holder = pid;
         }
     }
@@ -112,7 +112,7 @@ static int find_lock_holder(const char *data)
 }
 
 /* Finds a process's systemd service from a cgroup line such as "0::/system.slice/x.service". */
-static void find_unit(int pid, char *unit, size_t size)
+static void find_systemd_unit(int pid, char *unit, size_t size)
 {
     char path[64], line[512];
     FILE *file;
@@ -163,15 +163,15 @@ static bool each_vxcd_process(void *data, bool (*on_process)(void *data, int pid
     return found;
 }
 
-struct search {
+struct data_directory_search {
     struct vxc_doctor *d;
     const char *data;
     const char *address;
 };
 
-static bool is_data_under_cwd(void *data, int pid)
+static bool try_data_dir_in_process_cwd(void *data, int pid)
 {
-    const struct search *s = data;
+    const struct data_directory_search *s = data;
     char path[64], cwd[PATH_MAX / 2];
     ssize_t size;
 
@@ -201,8 +201,8 @@ static bool find_member_directory(struct vxc_doctor *d, const json_t *status)
     }
     /* A relative path is resolved against the node's working directory. */
     return has_endpoint(data, address) ||
-           (data[0] != '/' &&
-            each_vxcd_process(&(struct search){d, data, address}, is_data_under_cwd));
+           (data[0] != '/' && each_vxcd_process(&(struct data_directory_search){d, data, address},
+                                                try_data_dir_in_process_cwd));
 }
 
 /* Finds a member on this host, preferring the one that the client is connected to. */
@@ -258,7 +258,7 @@ static int find_data_directory(struct vxc_doctor *d)
 
 /* Finds the local node's status in the poll, by its address. If that is unreadable, a cluster of
  * one is matched by its data directory. */
-static void find_status(struct vxc_doctor *d)
+static void find_local_node_status(struct vxc_doctor *d)
 {
     const bool alone = d->status_poll.count == 1;
     char address[VXC_MEMBER_ADDRESS_SIZE];
@@ -276,7 +276,7 @@ static void find_status(struct vxc_doctor *d)
     }
 }
 
-static bool is_second_process(void *data, int pid)
+static bool record_pid_until_second(void *data, int pid)
 {
     int *only = data;
     const bool another = *only != 0;
@@ -291,7 +291,7 @@ static int find_only_process(void)
 {
     int only = 0;
 
-    return each_vxcd_process(&only, is_second_process) ? 0 : only;
+    return each_vxcd_process(&only, record_pid_until_second) ? 0 : only;
 }
 
 /* Makes the path absolute and quotes it, so that suggested commands work from any directory. */
@@ -304,14 +304,14 @@ static int resolve_data_directory(struct vxc_doctor *d)
     if (realpath(d->data_dir, absolute) != NULL) {
         (void)snprintf(d->data_dir, sizeof d->data_dir, "%s", absolute);
     }
-    rv = vxc_start_put_word(&word, d->data_dir);
+    rv = vxc_cmdline_put_word(&word, d->data_dir);
     rv = rv != 0 ? rv : vxc_buffer_put_u8(&word, 0);
     d->quoted_data_dir = rv == 0 ? vxc_strdup((const char *)word.data) : NULL;
     vxc_buffer_free(&word);
     return d->quoted_data_dir != NULL ? 0 : vxc_cli_fail_code(d->cli, VXC_ENOMEM, "");
 }
 
-int vxc_doctor_find_target(struct vxc_doctor *d)
+int vxc_doctor_find_node_and_cluster(struct vxc_doctor *d)
 {
     int rv = 0;
 
@@ -329,10 +329,10 @@ int vxc_doctor_find_target(struct vxc_doctor *d)
     if (d->has_data) {
         d->pid =
             access(d->data_dir, X_OK) == 0 ? find_lock_holder(d->data_dir) : find_only_process();
-        find_status(d);
+        find_local_node_status(d);
     }
     if (d->pid != 0) {
-        find_unit(d->pid, d->unit, sizeof d->unit);
+        find_systemd_unit(d->pid, d->unit, sizeof d->unit);
     }
     return 0;
 }

@@ -32,12 +32,12 @@ static uint64_t object_size(enum vxc_entry_kind kind, struct vxc_slice name)
     return kind == VXC_ENTRY_OF_COUNTERS ? vxc_counter_cost(name) : vxc_object_cost(name);
 }
 
-static bool has_element(const struct vxc_entry_line *line)
+static bool line_has_element(const struct vxc_entry_line *line)
 {
     return line->kind != VXC_ENTRY_OF_COUNTERS && !line->is_object;
 }
 
-static void add_item(struct vxc_import_size *size, int64_t sign, uint64_t bytes)
+static void add_item_size(struct vxc_import_size *size, int64_t sign, uint64_t bytes)
 {
     size->quota += sign * (int64_t)bytes;
     size->usage += sign * vxc_usage_cost(bytes);
@@ -46,15 +46,15 @@ static void add_item(struct vxc_import_size *size, int64_t sign, uint64_t bytes)
 void vxc_import_size_add(struct vxc_import_size *size, const struct vxc_import_input *input,
                          const struct vxc_entry_line *line)
 {
-    add_item(size, 1, object_size(line->kind, vxc_slice_of(vxc_import_name_of(input, line))));
-    if (has_element(line)) {
-        add_item(size, 1, line->key.size + line->value.size);
+    add_item_size(size, 1, object_size(line->kind, vxc_slice_of(vxc_import_name_of(input, line))));
+    if (line_has_element(line)) {
+        add_item_size(size, 1, line->key.size + line->value.size);
     }
 }
 
 /* ---- the simulation ---- */
 
-struct simulation {
+struct size_simulation {
     struct vxc_import_input *input;
     struct vxc_source source;
     struct vxc_size_table items;   /* maps each item to its size plus one */
@@ -65,7 +65,7 @@ struct simulation {
 };
 
 /* Records an item's size. *previous is its old size, or -1 if it is new. */
-static int record_size(struct simulation *s, uint64_t item, uint64_t size, int64_t *previous)
+static int record_size(struct size_simulation *s, uint64_t item, uint64_t size, int64_t *previous)
 {
     uint64_t stored = 0;
     const int error = vxc_size_table_swap(&s->items, item, size + 1, &stored);
@@ -78,7 +78,7 @@ static int record_size(struct simulation *s, uint64_t item, uint64_t size, int64
                                      vxc_temporary_directory(), strerror(error));
 }
 
-static int record_element(struct simulation *s, struct vxc_slice key, struct vxc_slice value,
+static int record_element(struct size_simulation *s, struct vxc_slice key, struct vxc_slice value,
                           int64_t *previous)
 {
     const uint64_t item = vxc_fingerprint(s->object, key);
@@ -96,17 +96,17 @@ static int on_existing_element(void *data, const struct vxc_source_row *row)
 
 static int on_removed_element(void *data, const struct vxc_source_row *row)
 {
-    add_item(&((struct simulation *)data)->growth, -1, row->key.size + row->value.size);
+    add_item_size(&((struct size_simulation *)data)->growth, -1, row->key.size + row->value.size);
     return 0;
 }
 
 static int on_removed_object(void *data, enum vxc_entry_kind kind, struct vxc_slice name)
 {
-    struct simulation *s = data;
+    struct size_simulation *s = data;
     const int rv = vxc_import_check_signal(s->input);
 
     if (s->input->kind == VXC_ENTRY_OF_NAMESPACE) { /* a single collection is only cleared */
-        add_item(&s->growth, -1, object_size(kind, name));
+        add_item_size(&s->growth, -1, object_size(kind, name));
     }
     return rv != 0 || kind == VXC_ENTRY_OF_COUNTERS
                ? rv
@@ -114,13 +114,13 @@ static int on_removed_object(void *data, enum vxc_entry_kind kind, struct vxc_sl
 }
 
 /* At an object's first line: loads the items that will remain, or counts its creation. */
-static int load_object(struct simulation *s, struct vxc_slice name)
+static int load_object(struct size_simulation *s, struct vxc_slice name)
 {
     static const int calls[] = {[VXC_ENTRY_OF_MAP] = VXC_CALL_MAP_SIZE,
                                 [VXC_ENTRY_OF_SET] = VXC_CALL_SET_SIZE,
                                 [VXC_ENTRY_OF_MULTIMAP] = VXC_CALL_MULTIMAP_SIZE,
                                 [VXC_ENTRY_OF_COUNTERS] = VXC_CALL_COUNTER_GET};
-    const bool is_replaced = vxc_transfer_replaces(s->input, s->kind, name);
+    const bool is_replaced = vxc_transfer_replaces_object(s->input, s->kind, name);
     struct vxc_request request = vxc_request(calls[s->kind]);
     struct vxc_reply reply = {0};
     int rv = 0;
@@ -130,7 +130,7 @@ static int load_object(struct simulation *s, struct vxc_slice name)
         rv = vxc_cli_call(s->input->cli, &request, &reply);
     }
     if (rv == 0 && !reply.found) {
-        add_item(&s->growth, 1, object_size(s->kind, name));
+        add_item_size(&s->growth, 1, object_size(s->kind, name));
     } else if (rv == 0 && !is_replaced && s->kind != VXC_ENTRY_OF_COUNTERS) {
         rv = vxc_source_scan(&s->source, s->kind, name, s, on_existing_element);
     }
@@ -144,7 +144,7 @@ static void note_peak(int64_t *peak, int64_t before, int64_t after)
 
 static int on_line(void *data, const struct vxc_entry_line *line)
 {
-    struct simulation *s = data;
+    struct size_simulation *s = data;
     const struct vxc_slice name = vxc_slice_of(vxc_import_name_of(s->input, line));
     const struct vxc_import_size before = s->growth;
     int64_t previous;
@@ -154,11 +154,11 @@ static int on_line(void *data, const struct vxc_entry_line *line)
     s->object = vxc_fingerprint(line->kind, name);
     rv = record_size(s, s->object, 0, &previous);
     rv = rv != 0 || previous >= 0 ? rv : load_object(s, name);
-    if (rv == 0 && has_element(line)) {
+    if (rv == 0 && line_has_element(line)) {
         rv = record_element(s, vxc_slice_of(line->key), vxc_slice_of(line->value), &previous);
-        add_item(&s->growth, 1, line->key.size + line->value.size);
+        add_item_size(&s->growth, 1, line->key.size + line->value.size);
         if (previous >= 0) {
-            add_item(&s->growth, -1, (uint64_t)previous);
+            add_item_size(&s->growth, -1, (uint64_t)previous);
         }
     }
     note_peak(&s->peak.quota, before.quota, s->growth.quota);
@@ -166,12 +166,12 @@ static int on_line(void *data, const struct vxc_entry_line *line)
     return rv;
 }
 
-static int simulate(struct vxc_import_input *input, struct vxc_import_size *peak)
+static int simulate_peak_growth(struct vxc_import_input *input, struct vxc_import_size *peak)
 {
-    struct simulation s = {.input = input, .peak = {NO_GROWTH, NO_GROWTH}};
+    struct size_simulation s = {.input = input, .peak = {NO_GROWTH, NO_GROWTH}};
     int rv = vxc_source_open(input->cli, &s.source);
 
-    rv = rv != 0 ? rv : vxc_transfer_each_replaced(input, &s, on_removed_object);
+    rv = rv != 0 ? rv : vxc_transfer_for_each_replaced_object(input, &s, on_removed_object);
     rv = rv != 0 ? rv : vxc_import_input_replay(input, &s, on_line);
     vxc_source_close(&s.source);
     vxc_size_table_free(&s.items);
@@ -181,16 +181,16 @@ static int simulate(struct vxc_import_input *input, struct vxc_import_size *peak
 
 /* ---- the limits ---- */
 
-struct resource {
+struct resource_usage {
     bool is_known;
     uint64_t limit, used;
 };
 
 struct capacity {
-    struct resource usage, quota, disk;
+    struct resource_usage usage, quota, disk;
 };
 
-static bool exceeds(struct resource resource, int64_t growth)
+static bool exceeds_resource_limit(struct resource_usage resource, int64_t growth)
 {
     const int64_t total = growth == NO_GROWTH ? 0 : (int64_t)resource.used + growth;
 
@@ -206,7 +206,8 @@ static bool on_limit(struct vxc_cli *cli, void *data, struct vxc_bytes name,
     if (vxc_message_decode(VXC_KIND_LIMIT_INFO, vxc_slice_of(record), &m) == 0 &&
         m.limit_info.resource == VXC_RESOURCE_NAMESPACE_BYTES &&
         vxc_slice_equal(vxc_slice_of(name), vxc_slice_of_string(own != NULL ? own : ""))) {
-        *(struct resource *)data = (struct resource){true, m.limit_info.limit, m.limit_info.used};
+        *(struct resource_usage *)data =
+            (struct resource_usage){true, m.limit_info.limit, m.limit_info.used};
     }
     return false;
 }
@@ -214,7 +215,7 @@ static bool on_limit(struct vxc_cli *cli, void *data, struct vxc_bytes name,
 /* Probes whether the disks of a quorum are full, which the status does not show. The probe is a
  * transaction with a put in the branch that never runs: it changes nothing, but the primary rejects
  * it like any write that needs space. */
-static bool rejects_growth(const struct vxc_import_input *input)
+static bool primary_rejects_growth(const struct vxc_import_input *input)
 {
     struct vxc_cli *cli = input->cli;
     struct vxc_request put = vxc_request(VXC_CALL_MAP_PUT);
@@ -244,17 +245,17 @@ static int read_capacity(const struct vxc_import_input *input, struct capacity *
     const uint64_t shortfall = vxc_status_number(status, "disk_shortfall_bytes");
     const bool has_limits = vxc_status_number(status, "state_format") >= VXC_FORMAT_ACCESS;
 
-    c->quota = (struct resource){quota != NULL, vxc_status_number(quota, "limit"),
-                                 vxc_status_number(quota, "used")};
-    c->disk = (struct resource){json_object_get(status, "disk_headroom_bytes") != NULL,
-                                vxc_status_number(status, "disk_headroom_bytes"), 0};
+    c->quota = (struct resource_usage){quota != NULL, vxc_status_number(quota, "limit"),
+                                       vxc_status_number(quota, "used")};
+    c->disk = (struct resource_usage){json_object_get(status, "disk_headroom_bytes") != NULL,
+                                      vxc_status_number(status, "disk_headroom_bytes"), 0};
     json_decref(status);
     /* A full disk accepts writes again only after the missing bytes (`shortfall`) plus a margin are
      * freed. */
     if (vxc_cli_has(cli, VXC_OPTION_REPLACE) &&
-        (shortfall > 0 ||
-         (!exceeds(c->quota, (int64_t)input->name.size) && rejects_growth(input)))) {
-        c->disk = (struct resource){true, 0, shortfall + VXC_DISK_HYSTERESIS_BYTES};
+        (shortfall > 0 || (!exceeds_resource_limit(c->quota, (int64_t)input->name.size) &&
+                           primary_rejects_growth(input)))) {
+        c->disk = (struct resource_usage){true, 0, shortfall + VXC_DISK_HYSTERESIS_BYTES};
     }
     request = vxc_request(VXC_CALL_LIMIT_LIST);
     return has_limits ? vxc_cli_select_rows(cli, &request, &c->usage, on_limit) : 0;
@@ -272,21 +273,21 @@ static int wait_and_reread_capacity(const struct vxc_import_input *input, struct
 static int fail_if_exceeded(const struct vxc_cli *cli, const struct capacity *c,
                             struct vxc_import_size peak)
 {
-    if (exceeds(c->usage, peak.usage)) {
+    if (exceeds_resource_limit(c->usage, peak.usage)) {
         return vxc_cli_fail(
             cli, VXC_EXIT_REFUSED,
             "the input does not fit: the namespace would use %" PRId64 " of its limit of %" PRIu64
             " bytes; delete data, or raise the limit with vxc limit set namespace-bytes",
             (int64_t)c->usage.used + peak.usage, c->usage.limit);
     }
-    if (exceeds(c->quota, peak.quota)) {
+    if (exceeds_resource_limit(c->quota, peak.quota)) {
         return vxc_cli_fail(cli, VXC_EXIT_REFUSED,
                             "the input does not fit: the cluster would use %" PRId64
                             " of its state quota of %" PRIu64
                             " bytes; delete data, or raise --state-quota",
                             (int64_t)c->quota.used + peak.quota, c->quota.limit);
     }
-    if (exceeds(c->disk, peak.usage)) {
+    if (exceeds_resource_limit(c->disk, peak.usage)) {
         return vxc_cli_fail(cli, VXC_EXIT_REFUSED,
                             "the input does not fit: it needs about %" PRId64
                             " more bytes of disk space, and %" PRIu64
@@ -298,7 +299,8 @@ static int fail_if_exceeded(const struct vxc_cli *cli, const struct capacity *c,
 
 static bool exceeds_limits(const struct capacity *c, struct vxc_import_size growth)
 {
-    return exceeds(c->usage, growth.usage) || exceeds(c->quota, growth.quota);
+    return exceeds_resource_limit(c->usage, growth.usage) ||
+           exceeds_resource_limit(c->quota, growth.quota);
 }
 
 int vxc_import_check_capacity(struct vxc_import_input *input, struct vxc_import_size at_most)
@@ -308,12 +310,13 @@ int vxc_import_check_capacity(struct vxc_import_input *input, struct vxc_import_
     uint64_t due_ms;
     int rv = read_capacity(input, &c);
 
-    if (rv != 0 || !(exceeds_limits(&c, at_most) || exceeds(c.disk, at_most.usage))) {
+    if (rv != 0 ||
+        !(exceeds_limits(&c, at_most) || exceeds_resource_limit(c.disk, at_most.usage))) {
         return rv;
     }
-    rv = simulate(input, &peak);
+    rv = simulate_peak_growth(input, &peak);
     due_ms = vxc_clock_now_ms() + RECLAIM_WAIT_MS;
-    while (rv == 0 && !exceeds_limits(&c, peak) && exceeds(c.disk, peak.usage) &&
+    while (rv == 0 && !exceeds_limits(&c, peak) && exceeds_resource_limit(c.disk, peak.usage) &&
            vxc_clock_now_ms() < due_ms) {
         rv = wait_and_reread_capacity(input, &c);
     }
@@ -326,7 +329,8 @@ int vxc_import_await_space(struct vxc_import_input *input, struct vxc_import_siz
     struct capacity c;
     int rv = read_capacity(input, &c);
 
-    while (rv == 0 && exceeds(c.disk, at_most.usage) && vxc_clock_now_ms() < due_ms) {
+    while (rv == 0 && exceeds_resource_limit(c.disk, at_most.usage) &&
+           vxc_clock_now_ms() < due_ms) {
         rv = wait_and_reread_capacity(input, &c);
     }
     return rv;

@@ -37,10 +37,11 @@ int vxc_import_check_permission(struct vxc_import_input *input);
 
 /* Adds the line to `list`, which starts empty, if it is its object's first line without valid
  * Vert.x type tags. Returns whether it was added. Needs no connection. */
-bool vxc_import_note_suspect(struct vxc_buffer *list, const struct vxc_import_input *input,
-                             const struct vxc_entry_line *line);
+bool vxc_import_note_untagged_line(struct vxc_buffer *list, const struct vxc_import_input *input,
+                                   const struct vxc_entry_line *line);
 /* Samples each line's object, and refuses or warns as typed/guard.h describes. */
-int vxc_import_check_suspects(const struct vxc_buffer *list, const struct vxc_import_input *input);
-void vxc_import_free_suspects(struct vxc_buffer *list);
+int vxc_import_check_untagged_lines(const struct vxc_buffer *list,
+                                    const struct vxc_import_input *input);
+void vxc_import_free_untagged_lines(struct vxc_buffer *list);
 
 #endif

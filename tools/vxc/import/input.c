@@ -74,8 +74,8 @@ static int parse_line(struct vxc_import_input *in, struct vxc_slice text,
 {
     const struct vxc_buffer *b = &in->lines.buffer;
 
-    if (in->typed->encodes &&
-        !vxc_show_encode_line(in->typed, in->kind == VXC_ENTRY_OF_MAP, text, &in->encoded)) {
+    if (in->typed->encodes && !vxc_typed_encode_import_line(in->typed, in->kind == VXC_ENTRY_OF_MAP,
+                                                            text, &in->encoded)) {
         return fail_line(in, VXC_EXIT_USAGE, in->typed->problem);
     }
     if (vxc_entry_line_read(in->kind, in->typed->encodes ? vxc_buffer_slice(&in->encoded) : text,
@@ -89,16 +89,16 @@ static int parse_line(struct vxc_import_input *in, struct vxc_slice text,
         vxc_slice(text.data, (size_t)(b->data + b->size - text.data));
     const bool pairs = in->kind == VXC_ENTRY_OF_MAP || in->kind == VXC_ENTRY_OF_MULTIMAP;
 
-    in->has_remedy = in->has_begun
-                         ? vxc_remedy_of_text(text, &in->remedy)
-                         : vxc_remedy_of_lines(rest, in->lines.encoding, pairs, &in->remedy);
+    in->has_remedy =
+        in->has_begun ? vxc_input_remedy_for_encoding(text, &in->remedy)
+                      : vxc_input_remedy_for_format(rest, in->lines.encoding, pairs, &in->remedy);
     return fail_line(in, VXC_EXIT_USAGE, line->error_text);
 }
 
 void vxc_import_input_print_remedy(const struct vxc_import_input *in)
 {
     if (in->has_remedy && !in->cli->quiet) {
-        vxc_remedy_print(&in->remedy, in->lines.encoding, in->path, in->cli);
+        vxc_input_remedy_print(&in->remedy, in->lines.encoding, in->path, in->cli);
     }
 }
 
@@ -232,7 +232,7 @@ struct spool {
 static int open_spool(struct vxc_import_input *in, struct spool *spool)
 {
     *spool = (struct spool){.size_max = UINT64_MAX, .error = ENOSPC};
-    in->spool_fd = vxc_unnamed_open_temporary();
+    in->spool_fd = vxc_unnamed_file_open_in_tmpdir();
     if (in->spool_fd < 0) {
         *spool = (struct spool){.size_max = MEMORY_SPOOL_BYTES_MAX, .error = errno};
         in->spool_fd = memfd_create("vxc-import", MFD_CLOEXEC);
@@ -249,9 +249,9 @@ static int spool_chunk(struct vxc_import_input *in)
     if (size < 0) {
         return errno == EINTR || errno == EAGAIN ? 0 : fail_io(in);
     }
-    if (size > 0 &&
-        (vxc_disk_write(in->spool_fd, in->size, piece, (size_t)size) != 0 ||
-         vxc_disk_trickle(&in->spool_trickle, in->spool_fd, in->size + (uint64_t)size) != 0)) {
+    if (size > 0 && (vxc_disk_write(in->spool_fd, in->size, piece, (size_t)size) != 0 ||
+                     vxc_disk_trickle_writeback(&in->spool_trickle, in->spool_fd,
+                                                in->size + (uint64_t)size) != 0)) {
         return fail_spool(in, errno);
     }
     in->size += (uint64_t)size;
@@ -280,7 +280,7 @@ static int validate_pipe(struct vxc_import_input *in, void *data, vxc_import_lin
 
 /* ---- the first pass ---- */
 
-struct validation {
+struct validation_pass {
     struct vxc_import_input *input;
     struct vxc_buffer payload;
     void *data;
@@ -290,7 +290,7 @@ struct validation {
 /* Encoding the request applies the size limits of names, keys and values. */
 static int validate_line(void *data, const struct vxc_entry_line *line)
 {
-    struct validation *v = data;
+    struct validation_pass *v = data;
     const struct vxc_request request = vxc_import_request_of(v->input, line);
     struct vxc_error err = {0};
     int code;
@@ -304,7 +304,7 @@ static int validate_line(void *data, const struct vxc_entry_line *line)
 
 int vxc_import_input_validate(struct vxc_import_input *in, void *data, vxc_import_line_cb on_line)
 {
-    struct validation v = {.input = in, .data = data, .on_line = on_line};
+    struct validation_pass v = {.input = in, .data = data, .on_line = on_line};
     struct stat status;
     int rv;
 

@@ -33,12 +33,12 @@ struct vxc_import_input {
     int fd;
     int spool_fd; /* -1 for a regular file */
     off_t start;  /* offset of the input in a regular file */
-    struct vxc_disk_trickle spool_trickle;
+    struct vxc_disk_writeback_progress spool_trickle;
     bool has_begun, has_ended;
     /* the current line, with its key and value encoded as --type requires */
     struct vxc_buffer encoded;
     bool has_remedy;
-    struct vxc_remedy remedy;
+    struct vxc_input_remedy remedy;
 };
 
 /* Called for each line except the end marker. Returns 0 or an exit status. */

@@ -13,13 +13,13 @@ enum {
     SHOWN_SIZE_MAX = 200,  /* bytes of a name in a message */
 };
 
-struct batch {
+struct name_batch {
     struct vxc_import_input *input;
     struct vxc_buffer names[BATCH_NAMES_MAX];
     size_t count;
 };
 
-static int probe(struct vxc_cli *cli, const struct vxc_buffer *names, size_t count)
+static int probe_write_permission(struct vxc_cli *cli, const struct vxc_buffer *names, size_t count)
 {
     struct vxc_request request = vxc_request(VXC_CALL_TRANSACTION);
     struct vxc_request calls[BATCH_NAMES_MAX];
@@ -48,15 +48,15 @@ static int fail_denied(struct vxc_cli *cli, const struct vxc_buffer *name)
     return status;
 }
 
-static int flush(struct batch *b)
+static int check_batch_permissions(struct name_batch *b)
 {
     struct vxc_cli *cli = b->input->cli;
     const size_t count = b->count;
-    int code = count == 0 ? VXC_OK : probe(cli, b->names, count);
+    int code = count == 0 ? VXC_OK : probe_write_permission(cli, b->names, count);
 
     b->count = 0;
     for (size_t i = 0; code == VXC_EDENIED && i < count; i++) {
-        if (count == 1 || probe(cli, &b->names[i], 1) == VXC_EDENIED) {
+        if (count == 1 || probe_write_permission(cli, &b->names[i], 1) == VXC_EDENIED) {
             return fail_denied(cli, &b->names[i]);
         }
     }
@@ -64,14 +64,14 @@ static int flush(struct batch *b)
                           : vxc_import_check_signal(b->input);
 }
 
-static int add_name(struct batch *b, struct vxc_slice name)
+static int add_name(struct name_batch *b, struct vxc_slice name)
 {
     int rv;
 
     if (b->count > 0 && vxc_slice_equal(name, vxc_buffer_slice(&b->names[b->count - 1]))) {
         return 0;
     }
-    rv = b->count == BATCH_NAMES_MAX ? flush(b) : 0;
+    rv = b->count == BATCH_NAMES_MAX ? check_batch_permissions(b) : 0;
     if (rv != 0) {
         return rv;
     }
@@ -83,12 +83,12 @@ static int add_name(struct batch *b, struct vxc_slice name)
 
 static int on_line(void *data, const struct vxc_entry_line *line)
 {
-    struct batch *b = data;
+    struct name_batch *b = data;
 
     return add_name(b, vxc_slice_of(vxc_import_name_of(b->input, line)));
 }
 
-static int on_replaced(void *data, enum vxc_entry_kind kind, struct vxc_slice name)
+static int on_replaced_object(void *data, enum vxc_entry_kind kind, struct vxc_slice name)
 {
     (void)kind;
     return add_name(data, name);
@@ -96,15 +96,15 @@ static int on_replaced(void *data, enum vxc_entry_kind kind, struct vxc_slice na
 
 int vxc_import_check_permission(struct vxc_import_input *input)
 {
-    struct batch b = {.input = input};
+    struct name_batch b = {.input = input};
     int rv;
 
     if (input->kind != VXC_ENTRY_OF_NAMESPACE) {
         return 0; /* a single object: its first write reveals a denial */
     }
     rv = vxc_import_input_replay(input, &b, on_line);
-    rv = rv != 0 ? rv : vxc_transfer_each_replaced(input, &b, on_replaced);
-    rv = rv != 0 ? rv : flush(&b);
+    rv = rv != 0 ? rv : vxc_transfer_for_each_replaced_object(input, &b, on_replaced_object);
+    rv = rv != 0 ? rv : check_batch_permissions(&b);
     for (size_t i = 0; i < BATCH_NAMES_MAX; i++) {
         vxc_buffer_free(&b.names[i]);
     }

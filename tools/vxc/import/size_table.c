@@ -45,14 +45,14 @@ static struct vxc_size_slot *find(const struct vxc_size_table *t, uint64_t finge
 }
 
 /* The blocks are allocated first: a write to a hole on a full disk would raise SIGBUS. */
-static int map_slots(struct vxc_size_table *t)
+static int mmap_slots(struct vxc_size_table *t)
 {
     const size_t size = t->capacity * sizeof *t->slots;
     int fd = -1;
     int error = 0;
 
     if (size > MEMORY_BYTES_MAX) {
-        fd = vxc_unnamed_open_temporary();
+        fd = vxc_unnamed_file_open_in_tmpdir();
         error = fd < 0 ? errno : posix_fallocate(fd, 0, (off_t)size);
     }
     if (error == 0) {
@@ -70,7 +70,7 @@ static int grow(struct vxc_size_table *t)
 {
     struct vxc_size_table larger = {.capacity = t->capacity == 0 ? CAPACITY_MIN : 2 * t->capacity,
                                     .count = t->count};
-    const int error = map_slots(&larger);
+    const int error = mmap_slots(&larger);
 
     if (error != 0) {
         return error;

@@ -18,7 +18,7 @@
 #include <string.h>
 #include <unistd.h>
 
-struct exchange {
+struct https_exchange {
     struct event_base *base;
     struct vxc_http_response *response; /* its status is 0 until a response arrives */
     bool is_invalid;
@@ -31,8 +31,8 @@ static int remaining_ms(const struct vxc_https_request *r)
 
 /* Finds a server address that accepts connections, by making a test connection. libevent itself
  * tries only the first address of a host name, and cannot take over an existing connection. */
-static int find_address(const struct vxc_https_request *r, char host[NI_MAXHOST],
-                        struct vxc_error *err)
+static int find_reachable_address(const struct vxc_https_request *r, char host[NI_MAXHOST],
+                                  struct vxc_error *err)
 {
     union vxc_address peer;
     socklen_t size = sizeof peer;
@@ -57,14 +57,14 @@ static int find_address(const struct vxc_https_request *r, char host[NI_MAXHOST]
 
 static void on_error(enum evhttp_request_error error, void *data)
 {
-    struct exchange *x = data;
+    struct https_exchange *x = data;
 
     x->is_invalid = error == EVREQ_HTTP_INVALID_HEADER || error == EVREQ_HTTP_DATA_TOO_LONG;
 }
 
 static void on_response(struct evhttp_request *response, void *data)
 {
-    struct exchange *x = data;
+    struct https_exchange *x = data;
     struct evbuffer *input = response != NULL ? evhttp_request_get_input_buffer(response) : NULL;
 
     if (input != NULL && vxc_buffer_append(&x->response->body, evbuffer_pullup(input, -1),
@@ -106,7 +106,7 @@ static bool fill_request(struct evhttp_request *out, const struct vxc_https_requ
 }
 
 /* Sends the request and waits for the response. Returns false only if out of memory. */
-static bool send_and_wait(struct exchange *x, struct evhttp_connection *connection,
+static bool send_and_wait(struct https_exchange *x, struct evhttp_connection *connection,
                           const struct vxc_https_request *r)
 {
     const long ms = remaining_ms(r);
@@ -129,12 +129,12 @@ static bool send_and_wait(struct exchange *x, struct evhttp_connection *connecti
     return true;
 }
 
-static int explain_failure(const struct exchange *x, const struct vxc_tls_stream *tls,
+static int explain_failure(const struct https_exchange *x, const struct vxc_tls_stream *tls,
                            struct vxc_error *err)
 {
-    if (vxc_tls_stream_problem(tls)[0] != '\0') {
+    if (vxc_tls_stream_certificate_error(tls)[0] != '\0') {
         return vxc_error_set(err, VXC_EPROTO, "the server's certificate is not trusted: %s",
-                             vxc_tls_stream_problem(tls));
+                             vxc_tls_stream_certificate_error(tls));
     }
     if (x->is_invalid) {
         return vxc_error_set(err, VXC_EPROTO, "the response is not valid HTTP, or exceeds %d bytes",
@@ -148,12 +148,12 @@ static int explain_failure(const struct exchange *x, const struct vxc_tls_stream
 int vxc_https_exchange(const struct vxc_https_request *r, struct vxc_http_response *response,
                        struct vxc_error *err)
 {
-    struct exchange x = {.response = response};
+    struct https_exchange x = {.response = response};
     struct evhttp_connection *connection = NULL;
     struct bufferevent *stream = NULL;
     struct vxc_tls_stream *tls = NULL;
     char host[NI_MAXHOST];
-    int rv = find_address(r, host, err);
+    int rv = find_reachable_address(r, host, err);
 
     rv = rv != 0 ? rv : vxc_tls_stream_create(r->tls, r->server->host, &tls, err);
     if (rv != 0) {
@@ -161,7 +161,7 @@ int vxc_https_exchange(const struct vxc_https_request *r, struct vxc_http_respon
     }
     x.base = event_base_new();
     if (x.base != NULL) { /* each object takes ownership of the previous one */
-        stream = bufferevent_openssl_socket_new(x.base, -1, vxc_tls_stream_share(tls),
+        stream = bufferevent_openssl_socket_new(x.base, -1, vxc_tls_stream_ref_ssl(tls),
                                                 BUFFEREVENT_SSL_CONNECTING,
                                                 BEV_OPT_CLOSE_ON_FREE | BEV_OPT_DEFER_CALLBACKS);
     }

@@ -23,7 +23,7 @@ struct provision {
     json_t *annotations;
 
     const char *issuer_name; /* the Secret of the first CA */
-    struct vxc_tls_pair issuer;
+    struct vxc_tls_key_pair issuer;
     json_t *fingerprints;      /* of all CAs, in order */
     struct vxc_buffer trusted; /* the certificates of all CAs */
 
@@ -58,7 +58,7 @@ static void to_hex(const unsigned char bytes[RANDOM_SIZE], char text[HEX_SIZE])
 }
 
 /* Returns a base64 string, or NULL if out of memory. */
-static json_t *encode(struct vxc_slice bytes)
+static json_t *encode_base64(struct vxc_slice bytes)
 {
     struct vxc_buffer text = {0};
     json_t *string = vxc_base64_encode(&text, bytes) == 0
@@ -70,8 +70,8 @@ static json_t *encode(struct vxc_slice bytes)
 }
 
 /* Appends the value of `key` in the data of the Secret `name`. */
-static int decode(struct provision *p, const char *name, const json_t *data, const char *key,
-                  struct vxc_buffer *out)
+static int decode_secret_value(struct provision *p, const char *name, const json_t *data,
+                               const char *key, struct vxc_buffer *out)
 {
     const char *text = text_of(data, key);
     const int rv = text[0] == '\0' ? VXC_EINVAL : vxc_base64_decode(vxc_slice_of_string(text), out);
@@ -84,10 +84,10 @@ static int decode(struct provision *p, const char *name, const json_t *data, con
                                    "the Secret %s has no key %s: restore or delete it", name, key);
 }
 
-static json_t *data_of_pair(const struct vxc_tls_pair *pair)
+static json_t *secret_data_of_key_pair(const struct vxc_tls_key_pair *pair)
 {
-    return json_pack("{s:o,s:o}", "tls.crt", encode(vxc_buffer_slice(&pair->certificate)),
-                     "tls.key", encode(vxc_buffer_slice(&pair->key)));
+    return json_pack("{s:o,s:o}", "tls.crt", encode_base64(vxc_buffer_slice(&pair->certificate)),
+                     "tls.key", encode_base64(vxc_buffer_slice(&pair->key)));
 }
 
 /* ---- deciding what to write ---- */
@@ -160,8 +160,9 @@ static int plan_cluster_secret(struct provision *p, const char *name)
         return vxc_error_set(&p->err, VXC_EIO, "the random number generator failed");
     }
     to_hex(random, text);
-    data = existing != NULL ? json_object()
-                            : json_pack("{s:o}", "secret", encode(vxc_slice_of_string(text)));
+    data = existing != NULL
+               ? json_object()
+               : json_pack("{s:o}", "secret", encode_base64(vxc_slice_of_string(text)));
     rv = ensure_secret(p, name, existing, data, NULL, json_object());
     json_decref(data);
     json_decref(existing);
@@ -175,12 +176,12 @@ static int trust_authority(struct provision *p, const char *name, const json_t *
     const char *certificate = text_of(data, "tls.crt");
     unsigned char digest[SHA256_DIGEST_LENGTH];
     char fingerprint[HEX_SIZE];
-    int rv = decode(p, name, data, "tls.crt", &p->trusted);
+    int rv = decode_secret_value(p, name, data, "tls.crt", &p->trusted);
 
     if (rv == 0 && p->issuer_name == NULL) {
         p->issuer_name = name;
-        rv = decode(p, name, data, "tls.crt", &p->issuer.certificate);
-        rv = rv != 0 ? rv : decode(p, name, data, "tls.key", &p->issuer.key);
+        rv = decode_secret_value(p, name, data, "tls.crt", &p->issuer.certificate);
+        rv = rv != 0 ? rv : decode_secret_value(p, name, data, "tls.key", &p->issuer.key);
     }
     if (rv != 0) {
         return rv;
@@ -194,24 +195,24 @@ static int trust_authority(struct provision *p, const char *name, const json_t *
 
 static int plan_authority(struct provision *p, const char *name)
 {
-    struct vxc_tls_pair pair = {0};
+    struct vxc_tls_key_pair pair = {0};
     json_t *data = NULL;
     json_t *existing = NULL;
     int rv = vxc_secrets_get(&p->secrets, name, &existing, &p->err);
 
     if (rv == 0 && existing == NULL) {
-        rv = vxc_tls_pair_create_authority(&pair, &p->err);
+        rv = vxc_tls_key_pair_create_authority(&pair, &p->err);
     }
     if (rv == 0) {
-        data =
-            existing == NULL ? data_of_pair(&pair) : json_incref(json_object_get(existing, "data"));
+        data = existing == NULL ? secret_data_of_key_pair(&pair)
+                                : json_incref(json_object_get(existing, "data"));
         rv = trust_authority(p, name, data);
     }
     if (rv == 0) {
         rv = ensure_secret(p, name, existing, data, NULL,
                            json_pack("{s:s,s:b}", "type", "kubernetes.io/tls", "immutable", true));
     }
-    vxc_tls_pair_deinit(&pair);
+    vxc_tls_key_pair_deinit(&pair);
     json_decref(data);
     json_decref(existing);
     return rv;
@@ -219,12 +220,12 @@ static int plan_authority(struct provision *p, const char *name)
 
 /* During a CA rotation, pods see the new files at different times, so the old and new certificates
  * must trust each other. */
-static int check_rotation(struct provision *p, const char *name, const json_t *node)
+static int check_ca_rotation_is_safe(struct provision *p, const char *name, const json_t *node)
 {
     const struct vxc_buffer *issuer = &p->issuer.certificate;
     struct vxc_buffer trusted = {0};
     bool is_trusted = false;
-    int rv = decode(p, name, json_object_get(node, "data"), "ca.crt", &trusted);
+    int rv = decode_secret_value(p, name, json_object_get(node, "data"), "ca.crt", &trusted);
 
     for (size_t i = 0; i < json_array_size(p->fingerprints); i++) {
         is_trusted = is_trusted || json_equal(json_array_get(p->fingerprints, i),
@@ -247,7 +248,7 @@ static int plan_certificate(struct provision *p, const char *name, const char *s
 {
     json_t *extra_annotations = json_pack("{s:O,s:s}", issuer_key,
                                           json_array_get(p->fingerprints, 0), subject_key, subject);
-    struct vxc_tls_pair pair = {0};
+    struct vxc_tls_key_pair pair = {0};
     json_t *data = NULL;
     json_t *existing = NULL;
     int rv = extra_annotations == NULL ? no_memory(p)
@@ -259,21 +260,21 @@ static int plan_certificate(struct provision *p, const char *name, const char *s
                            "own certificate in the values",
                            name);
     } else if (existing != NULL && is_node) {
-        rv = check_rotation(p, name, existing);
+        rv = check_ca_rotation_is_safe(p, name, existing);
     }
     if (rv == 0 && is_patch_applied(annotations_of(existing), extra_annotations)) {
         data = json_object();
     } else if (rv == 0) {
-        rv = vxc_tls_pair_issue(&pair, subject, &p->issuer, p->issuer_name, &p->err);
-        data = rv == 0 ? data_of_pair(&pair) : NULL;
+        rv = vxc_tls_key_pair_issue(&pair, subject, &p->issuer, p->issuer_name, &p->err);
+        data = rv == 0 ? secret_data_of_key_pair(&pair) : NULL;
     }
     if (rv == 0) {
-        rv = json_object_set_new(data, "ca.crt", encode(vxc_buffer_slice(&p->trusted))) != 0
+        rv = json_object_set_new(data, "ca.crt", encode_base64(vxc_buffer_slice(&p->trusted))) != 0
                  ? no_memory(p)
                  : ensure_secret(p, name, existing, data, extra_annotations,
                                  json_pack("{s:s}", "type", "kubernetes.io/tls"));
     }
-    vxc_tls_pair_deinit(&pair);
+    vxc_tls_key_pair_deinit(&pair);
     json_decref(data);
     json_decref(existing);
     json_decref(extra_annotations);
@@ -283,7 +284,7 @@ static int plan_certificate(struct provision *p, const char *name, const char *s
 /* ---- the plan ---- */
 
 /* Names become part of a request's path. */
-static int check_name(struct provision *p, const char *name)
+static int check_kubernetes_name(struct provision *p, const char *name)
 {
     if (name == NULL || name[0] == '\0' || name[0] == '.' ||
         name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-.")] != '\0') {
@@ -306,7 +307,7 @@ static int plan_certificates(struct provision *p, json_t *subjects, bool is_node
             return vxc_error_set(&p->err, VXC_EINVAL, "invalid plan: %.80s needs a name and a CA",
                                  name);
         }
-        rv = rv != 0 ? rv : check_name(p, name);
+        rv = rv != 0 ? rv : check_kubernetes_name(p, name);
         rv = rv != 0 ? rv : plan_certificate(p, name, json_string_value(subject), is_node);
     }
     return rv;
@@ -329,31 +330,31 @@ static int read_plan(struct provision *p, const struct vxc_cli *cli, json_t *pla
         !json_is_object(p->node)) {
         return vxc_error_set(&p->err, VXC_EINVAL, "invalid plan: a value has the wrong type");
     }
-    rv = check_name(p, namespace);
+    rv = check_kubernetes_name(p, namespace);
     return rv != 0 ? rv : vxc_secrets_open(&p->secrets, cli, cli->argv[0], namespace, &p->err);
 }
 
-static int plan_all(struct provision *p)
+static int plan_secret_writes(struct provision *p)
 {
     int rv = 0;
 
     if (p->cluster[0] != '\0') {
-        rv = check_name(p, p->cluster);
+        rv = check_kubernetes_name(p, p->cluster);
         rv = rv != 0 ? rv : plan_cluster_secret(p, p->cluster);
     }
     for (size_t i = 0; rv == 0 && i < json_array_size(p->authorities); i++) {
         const char *name = json_string_value(json_array_get(p->authorities, i));
 
-        rv = check_name(p, name);
+        rv = check_kubernetes_name(p, name);
         rv = rv != 0 ? rv : plan_authority(p, name);
     }
-    /* The nodes' Secret is written last, because check_rotation() takes its contents as proof that
-     * the previous rotation step is complete. */
+    /* The nodes' Secret is written last, because check_ca_rotation_is_safe() takes its contents as
+     * proof that the previous rotation step is complete. */
     rv = rv != 0 ? rv : plan_certificates(p, p->certificates, false);
     return rv != 0 ? rv : plan_certificates(p, p->node, true);
 }
 
-static int write_all(struct provision *p, const struct vxc_cli *cli)
+static int write_planned_secrets(struct provision *p, const struct vxc_cli *cli)
 {
     for (size_t i = 0; i < json_array_size(p->writes); i++) {
         const json_t *write = json_array_get(p->writes, i);
@@ -380,9 +381,9 @@ static int reconcile(struct provision *p, const struct vxc_cli *cli)
     p->issuer_name = NULL;
     p->fingerprints = json_array();
     p->writes = json_array();
-    rv = plan_all(p);
-    rv = rv != 0 ? rv : write_all(p, cli);
-    vxc_tls_pair_deinit(&p->issuer);
+    rv = plan_secret_writes(p);
+    rv = rv != 0 ? rv : write_planned_secrets(p, cli);
+    vxc_tls_key_pair_deinit(&p->issuer);
     vxc_buffer_free(&p->trusted);
     json_decref(p->fingerprints);
     json_decref(p->writes);

@@ -33,17 +33,17 @@ enum {
     STATUS_TIMEOUT = 504,
 };
 
-struct operation {
+struct api_operation {
     const char *verb; /* for messages */
     enum evhttp_cmd_type method;
     const char *content_type;
     bool has_name; /* the URL path includes the Secret's name */
 };
 
-static const struct operation get = {"read", EVHTTP_REQ_GET, "application/json", true};
-static const struct operation create = {"create", EVHTTP_REQ_POST, "application/json", false};
-static const struct operation update = {"update", EVHTTP_REQ_PATCH, "application/merge-patch+json",
-                                        true};
+static const struct api_operation get = {"read", EVHTTP_REQ_GET, "application/json", true};
+static const struct api_operation create = {"create", EVHTTP_REQ_POST, "application/json", false};
+static const struct api_operation update = {"update", EVHTTP_REQ_PATCH,
+                                            "application/merge-patch+json", true};
 
 static int find_server(struct vxc_endpoint *server, struct vxc_error *err)
 {
@@ -122,7 +122,7 @@ bool vxc_secrets_back_off(const struct vxc_secrets *s, unsigned attempt, uint64_
 }
 
 /* Maps an HTTP status to an error code; VXC_EBUSY is a temporary failure. */
-static int code_of(unsigned status)
+static int error_code_of_http_status(unsigned status)
 {
     switch (status) {
     case STATUS_OK:
@@ -148,7 +148,7 @@ static int parse_response(const struct vxc_http_response *response, json_t **sec
     json_t *reply = json_loadb((const char *)response->body.data, response->body.size, 0, NULL);
     const char *message = json_string_value(json_object_get(reply, "message"));
     const bool is_missing = secret != NULL && response->status == STATUS_NOT_FOUND;
-    int rv = is_missing ? 0 : code_of(response->status);
+    int rv = is_missing ? 0 : error_code_of_http_status(response->status);
 
     if (reply == NULL) {
         rv = vxc_error_set(err, rv != 0 ? rv : VXC_EIO, "HTTP status %u without JSON",
@@ -163,7 +163,7 @@ static int parse_response(const struct vxc_http_response *response, json_t **sec
     return rv;
 }
 
-static int call_api(const struct vxc_secrets *s, const struct operation *operation,
+static int call_api(const struct vxc_secrets *s, const struct api_operation *operation,
                     const char *name, const json_t *body, json_t **secret, struct vxc_error *err)
 {
     char *text = body == NULL ? strdup("") : json_dumps(body, JSON_COMPACT);

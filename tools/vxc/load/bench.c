@@ -32,7 +32,7 @@ static int find_op(struct vxc_cli *cli, struct vxc_load_options *options)
             return 0;
         }
     }
-    suggestion = vxc_text_suggest(text, op_names, OPS_COUNT);
+    suggestion = vxc_text_suggest_spelling(text, op_names, OPS_COUNT);
     return vxc_cli_fail(cli, VXC_EXIT_USAGE,
                         "--op \"%s\": expected map-put, map-get, counter-add, lock, mixed or "
                         "ping%s%s%s",
@@ -47,7 +47,7 @@ static int read_seconds(struct vxc_cli *cli, uint64_t *seconds)
     uint64_t ms;
 
     if (text == NULL || vxc_text_duration(text, &ms) != VXC_OK) {
-        return vxc_cli_count(cli, VXC_OPTION_SECONDS, 1, SECONDS_MAX, 5, seconds);
+        return vxc_cli_parse_count(cli, VXC_OPTION_SECONDS, 1, SECONDS_MAX, 5, seconds);
     }
     *seconds = ms / 1000;
     if (ms % 1000 != 0 || *seconds == 0 || *seconds > SECONDS_MAX) {
@@ -62,19 +62,21 @@ static int read_options(struct vxc_cli *cli, struct vxc_load_options *options)
     uint64_t connections, pipeline, value_size, seconds;
     int rv = find_op(cli, options);
 
-    rv = rv != 0
-             ? rv
-             : vxc_cli_count(cli, VXC_OPTION_CONNECTIONS, 1, VXC_CONNECTIONS_MAX, 1, &connections);
     rv = rv != 0 ? rv
-                 : vxc_cli_count(cli, VXC_OPTION_PIPELINE, 1, VXC_LOAD_PIPELINE_MAX, 64, &pipeline);
-    rv = rv != 0 ? rv : vxc_cli_count(cli, VXC_OPTION_COUNT, 1, UINT64_MAX, 0, &options->count);
+                 : vxc_cli_parse_count(cli, VXC_OPTION_CONNECTIONS, 1, VXC_CONNECTIONS_MAX, 1,
+                                       &connections);
+    rv = rv != 0 ? rv
+                 : vxc_cli_parse_count(cli, VXC_OPTION_PIPELINE, 1, VXC_LOAD_PIPELINE_MAX, 64,
+                                       &pipeline);
+    rv = rv != 0 ? rv
+                 : vxc_cli_parse_count(cli, VXC_OPTION_COUNT, 1, UINT64_MAX, 0, &options->count);
     rv = rv != 0 ? rv : read_seconds(cli, &seconds);
-    rv = rv != 0
-             ? rv
-             : vxc_cli_count(cli, VXC_OPTION_KEYS, 1, VXC_LOAD_KEYS_MAX, 100000, &options->keys);
-    rv = rv != 0
-             ? rv
-             : vxc_cli_count(cli, VXC_OPTION_VALUE_SIZE, 0, VXC_VALUE_SIZE_MAX, 64, &value_size);
+    rv = rv != 0 ? rv
+                 : vxc_cli_parse_count(cli, VXC_OPTION_KEYS, 1, VXC_LOAD_KEYS_MAX, 100000,
+                                       &options->keys);
+    rv = rv != 0 ? rv
+                 : vxc_cli_parse_count(cli, VXC_OPTION_VALUE_SIZE, 0, VXC_VALUE_SIZE_MAX, 64,
+                                       &value_size);
     if (rv != 0) {
         return rv;
     }
@@ -91,8 +93,8 @@ static int read_options(struct vxc_cli *cli, struct vxc_load_options *options)
 /* ---- filling ---- */
 
 /* Checks whether the key has a value of the requested size. */
-static int check_key(struct vxc_cli *cli, const struct vxc_load_options *options, uint64_t key,
-                     bool *matches)
+static int check_key_value_size(struct vxc_cli *cli, const struct vxc_load_options *options,
+                                uint64_t key, bool *matches)
 {
     struct vxc_request request = vxc_request(VXC_CALL_MAP_GET);
     struct vxc_reply reply;
@@ -115,7 +117,7 @@ static bool uses_map(const struct vxc_load_options *options)
 
 /* Skips the fill if an earlier run used the same key count and value size. The map's size is
  * requested for every workload, because that connects the client to the primary. */
-static int decide_fill(struct vxc_cli *cli, struct vxc_load_options *options)
+static int decide_whether_to_fill_map(struct vxc_cli *cli, struct vxc_load_options *options)
 {
     const uint64_t keys = options->keys;
     const uint64_t samples[] = {0, keys / 3, keys / 2, keys - 1};
@@ -131,7 +133,7 @@ static int decide_fill(struct vxc_cli *cli, struct vxc_load_options *options)
     }
     matches = reply.number >= 0 && (uint64_t)reply.number == keys;
     for (size_t i = 0; rv == 0 && matches && i < sizeof samples / sizeof samples[0]; i++) {
-        rv = check_key(cli, options, samples[i], &matches);
+        rv = check_key_value_size(cli, options, samples[i], &matches);
     }
     options->fill = rv == 0 && !matches;
     if (options->fill) {
@@ -276,7 +278,7 @@ static int run_bench(struct vxc_cli *cli)
     static struct vxc_load_report result; /* static because of its 32 KiB histogram */
     int rv = read_options(cli, &options);
 
-    rv = rv != 0 ? rv : vxc_cli_client(cli);
+    rv = rv != 0 ? rv : vxc_cli_ensure_client(cli);
     if (rv != 0) {
         return rv;
     }
@@ -284,7 +286,7 @@ static int run_bench(struct vxc_cli *cli)
     if (rv != VXC_OK) {
         return vxc_cli_fail_code(cli, rv, vxc_client_message(cli->client));
     }
-    rv = decide_fill(cli, &options);
+    rv = decide_whether_to_fill_map(cli, &options);
     if (rv != 0) {
         return rv;
     }

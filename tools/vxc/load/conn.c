@@ -12,7 +12,7 @@
 
 /* ---- requests ---- */
 
-static bool may_issue(const struct load *l)
+static bool may_send_more_requests(const struct load *l)
 {
     if (l->phase == PHASE_FILL) {
         return l->issued < l->options->keys;
@@ -31,22 +31,23 @@ static int issue_requests(struct load *l, struct load_conn *c)
     const size_t request_size_max = vxc_load_request_size_max(l->options);
     const uint64_t before = c->sent;
 
-    while (c->sent - c->answered < l->window && c->out.size < VXC_MIB && may_issue(l)) {
+    while (c->sent - c->answered < l->window && c->out.size < VXC_MIB &&
+           may_send_more_requests(l)) {
         if (c->out.capacity - c->out.size < request_size_max &&
             vxc_buffer_reserve(&c->out, request_size_max) != VXC_OK) {
             return vxc_load_out_of_memory(l);
         }
         if (l->phase == PHASE_FILL) {
-            vxc_load_put_fill(&l->ops, l->issued, ++c->request_id, &c->out);
+            vxc_load_append_fill_request(&l->ops, l->issued, ++c->request_id, &c->out);
         } else {
-            vxc_load_put_request(&l->ops, c->index, c->sent, ++c->request_id, &c->out);
+            vxc_load_append_request(&l->ops, c->index, c->sent, ++c->request_id, &c->out);
         }
         c->sent++;
         l->issued++;
     }
     if (c->sent > before) {
         c->batches[c->end++ % l->window_max] =
-            (struct batch){.sent_ns = l->now_ns, .left = c->sent - before};
+            (struct request_batch){.sent_ns = l->now_ns, .left = c->sent - before};
     }
     return VXC_OK;
 }
@@ -149,7 +150,7 @@ static void count_error(struct vxc_load_report *r, int code)
 static void record_latency(struct load *l, struct load_conn *c, uint64_t count)
 {
     while (count > 0) {
-        struct batch *b = &c->batches[c->first % l->window_max];
+        struct request_batch *b = &c->batches[c->first % l->window_max];
         const uint64_t answered = count < b->left ? count : b->left;
         if (l->phase == PHASE_MEASURE) {
             vxc_histogram_record_many(&l->report->latency_ns, l->now_ns - b->sent_ns, answered);
@@ -160,7 +161,7 @@ static void record_latency(struct load *l, struct load_conn *c, uint64_t count)
     }
 }
 
-static int fail_fill(struct load *l, const struct vxc_frame *frame, int code)
+static int fail_map_fill(struct load *l, const struct vxc_frame *frame, int code)
 {
     struct vxc_slice why = vxc_slice_of_string(vxc_strerror(code));
     struct vxc_message m;
@@ -187,7 +188,7 @@ static int on_response(struct load *l, struct load_conn *c, const struct vxc_fra
     if (l->phase == PHASE_FILL) {
         code = vxc_load_check_put_reply(frame);
         if (code != VXC_OK) {
-            return fail_fill(l, frame, code);
+            return fail_map_fill(l, frame, code);
         }
     } else {
         code = vxc_load_check_reply(&l->ops, c->index, c->answered, frame);
@@ -342,7 +343,7 @@ static int send_hello(struct load *l, struct load_conn *c)
     m.hello.token = vxc_slice((const uint8_t *)l->token.text, l->token.size);
     m.hello.version_min = m.hello.version_max = VXC_PROTOCOL_VERSION;
     m.hello.client_name = vxc_slice_of_string("vxc bench");
-    VXC_PROCESS_TO_FIELDS(&m.hello, vxc_self_describe(host));
+    VXC_PROCESS_TO_FIELDS(&m.hello, vxc_describe_own_process(host));
     if (l->options->namespace_name != NULL) {
         m.hello.namespace_name = vxc_slice_of_string(l->options->namespace_name);
     }
@@ -393,12 +394,13 @@ int vxc_load_conn_serve(struct load *l, struct load_conn *c, uint32_t events)
     }
     if (rv == VXC_OK && c->stage == STAGE_RUNNING && l->phase != PHASE_CONNECT) {
         rv = issue_requests(l, c);
-        if (rv == VXC_OK && l->phase == PHASE_MEASURE && c->sent == c->answered && !may_issue(l)) {
+        if (rv == VXC_OK && l->phase == PHASE_MEASURE && c->sent == c->answered &&
+            !may_send_more_requests(l)) {
             c->stage = STAGE_DONE;
             l->done++;
         }
     }
-    while (rv == VXC_OK && (rv = vxc_load_tls_seal(l, c)) == VXC_OK) {
+    while (rv == VXC_OK && (rv = vxc_load_tls_encrypt_output(l, c)) == VXC_OK) {
         rv = flush(l, c);
         if (c->tls == NULL || c->wants_write || c->out.size == 0) {
             break;

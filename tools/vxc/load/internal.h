@@ -16,7 +16,7 @@
 #define VXC_LOAD_PARTIAL_MAX (4u * VXC_KIB)   /* larger partial frames are streamed */
 #define VXC_LOAD_HEAD_SIZE   64u              /* bytes kept of a streamed frame, for checking */
 
-enum stage {
+enum connection_stage {
     STAGE_CONNECTING,
     STAGE_TLS_HANDSHAKE,
     STAGE_HELLO,
@@ -24,10 +24,10 @@ enum stage {
     STAGE_RUNNING,
     STAGE_DONE
 };
-enum phase { PHASE_CONNECT, PHASE_FILL, PHASE_MEASURE };
+enum load_phase { PHASE_CONNECT, PHASE_FILL, PHASE_MEASURE };
 
 /* Requests that were sent together and share a timestamp. */
-struct batch {
+struct request_batch {
     uint64_t sent_ns;
     uint64_t left; /* requests without a response yet */
 };
@@ -41,11 +41,11 @@ struct streamed_frame {
 
 struct load_conn {
     int fd;
-    enum stage stage;
+    enum connection_stage stage;
     unsigned index;
     uint32_t request_id;             /* of the last request */
     uint64_t sent, answered;         /* requests after the handshake */
-    struct batch *batches;           /* requests in flight; a ring of `window_max` batches */
+    struct request_batch *batches;   /* requests in flight; a ring of `window_max` batches */
     uint64_t first, end;             /* ring positions, taken modulo `window_max` */
     struct vxc_buffer partial_frame; /* the start of an incomplete frame */
     struct streamed_frame streamed_frame;
@@ -68,7 +68,7 @@ struct load {
     unsigned begun;   /* connections started */
     unsigned running; /* connections past the handshake */
     unsigned done;
-    enum phase phase;
+    enum load_phase phase;
     /* requests in flight per connection: in this phase, and at most in any phase */
     unsigned window, window_max;
     uint64_t issued, answered; /* requests in this phase */
@@ -100,6 +100,6 @@ int vxc_load_tls_begin(struct load *l, struct load_conn *c); /* VXC_ENOMEM */
 /* Returns 0 when the handshake is complete, or VXC_EBUSY if it needs more input. */
 int vxc_load_tls_handshake(struct load *l, struct load_conn *c);
 /* Encrypts the pending output, unless 1 MiB is still unsent. Does nothing without TLS. */
-int vxc_load_tls_seal(struct load *l, struct load_conn *c);
+int vxc_load_tls_encrypt_output(struct load *l, struct load_conn *c);
 
 #endif

@@ -13,7 +13,7 @@
 #define FILL_WINDOW_MAX 256u            /* requests in flight per connection */
 #define SECOND_NS       1000000000ull
 
-static unsigned fill_window(const struct vxc_load_options *options)
+static unsigned fill_phase_pipeline_depth(const struct vxc_load_options *options)
 {
     const uint64_t round_bytes =
         (uint64_t)options->connections * vxc_load_request_size_max(options);
@@ -23,13 +23,13 @@ static unsigned fill_window(const struct vxc_load_options *options)
 }
 
 /* Starts a phase on all connections, which must be idle. */
-static int begin_phase(struct load *l, enum phase phase)
+static int begin_phase(struct load *l, enum load_phase phase)
 {
     int rv = VXC_OK;
 
     l->phase = phase;
     l->issued = l->answered = 0;
-    l->window = phase == PHASE_FILL ? fill_window(l->options) : l->options->pipeline;
+    l->window = phase == PHASE_FILL ? fill_phase_pipeline_depth(l->options) : l->options->pipeline;
     l->now_ns = l->last_receive_ns = l->clock->monotonic_ns(l->clock->data);
     if (phase == PHASE_MEASURE) {
         l->began_ns = l->last_success_ns = l->now_ns;
@@ -54,7 +54,7 @@ static int begin_next_phase(struct load *l)
     return VXC_OK;
 }
 
-static int finish_second(struct load *l)
+static int record_per_second_count(struct load *l)
 {
     struct vxc_load_report *r = l->report;
 
@@ -91,7 +91,7 @@ static int update_time_stats(struct load *l, uint64_t successes_before)
         l->last_success_ns = l->now_ns;
     }
     while (rv == VXC_OK && l->now_ns >= l->second_end_ns) {
-        rv = finish_second(l);
+        rv = record_per_second_count(l);
     }
     return rv;
 }
@@ -132,7 +132,7 @@ static void raise_descriptor_limit(unsigned connections)
     }
 }
 
-static int prepare(struct load *l)
+static int init_load(struct load *l)
 {
     const struct vxc_load_options *options = l->options;
     struct vxc_endpoint parsed[VXC_ENDPOINTS_MAX];
@@ -153,7 +153,7 @@ static int prepare(struct load *l)
     l->epoll = epoll_create1(EPOLL_CLOEXEC);
     l->input = malloc(VXC_LOAD_PARTIAL_MAX + VXC_LOAD_READ_SIZE);
     l->conns = calloc(options->connections, sizeof *l->conns);
-    l->window_max = fill_window(options);
+    l->window_max = fill_phase_pipeline_depth(options);
     l->window_max = l->window_max > options->pipeline ? l->window_max : options->pipeline;
     for (unsigned i = 0; l->conns != NULL && i < options->connections; i++) {
         l->conns[i].fd = -1; /* so that clean_up() skips them */
@@ -163,7 +163,7 @@ static int prepare(struct load *l)
         return vxc_load_out_of_memory(l);
     }
     for (unsigned i = 0; i < options->connections; i++) {
-        l->conns[i].batches = malloc(l->window_max * sizeof(struct batch));
+        l->conns[i].batches = malloc(l->window_max * sizeof(struct request_batch));
         if (l->conns[i].batches == NULL) {
             return vxc_load_out_of_memory(l);
         }
@@ -207,7 +207,7 @@ int vxc_load_run(const struct vxc_load_options *options, struct vxc_load_report 
 
     *report = (struct vxc_load_report){0};
     l.now_ns = l.last_receive_ns = l.clock->monotonic_ns(l.clock->data);
-    rv = prepare(&l);
+    rv = init_load(&l);
     while (rv == VXC_OK && l.done < options->connections) {
         rv = run_turn(&l);
     }

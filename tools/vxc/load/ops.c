@@ -61,7 +61,7 @@ void vxc_load_key(char out[VXC_LOAD_KEY_SIZE], uint64_t number)
 
 /* ---- template frames ---- */
 
-static int make_get(struct vxc_buffer *out)
+static int make_get_template(struct vxc_buffer *out)
 {
     char key[KEY_SIZE];
     const size_t at = vxc_frame_begin(out, VXC_FRAME_REQUEST, VXC_KIND_MAP_GET, 0);
@@ -73,7 +73,7 @@ static int make_get(struct vxc_buffer *out)
 }
 
 /* Encodes a full put, so that the header has the final size, then truncates it before the value. */
-static int make_put(struct vxc_buffer *out, struct vxc_slice value)
+static int make_put_template(struct vxc_buffer *out, struct vxc_slice value)
 {
     char key[KEY_SIZE];
     const size_t at = vxc_frame_begin(out, VXC_FRAME_REQUEST, VXC_KIND_MAP_PUT, 0);
@@ -90,7 +90,7 @@ static int make_put(struct vxc_buffer *out, struct vxc_slice value)
     return rv;
 }
 
-static int make_add(struct vxc_buffer *out, unsigned digits)
+static int make_counter_add_template(struct vxc_buffer *out, unsigned digits)
 {
     uint8_t name[sizeof COUNTER_PREFIX + VXC_LOAD_DIGITS_MAX] = COUNTER_PREFIX "000000000";
     const size_t at = vxc_frame_begin(out, VXC_FRAME_REQUEST, VXC_KIND_COUNTER_ADD, 0);
@@ -102,7 +102,7 @@ static int make_add(struct vxc_buffer *out, unsigned digits)
     return vxc_frame_finish(out, at);
 }
 
-static void fill_pool(struct vxc_load_ops *ops, size_t size)
+static void fill_random_value_pool(struct vxc_load_ops *ops, size_t size)
 {
     static const char alphabet[] =
         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
@@ -125,9 +125,10 @@ int vxc_load_ops_init(struct vxc_load_ops *ops, const struct vxc_load_options *o
         vxc_buffer_reserve(&ops->ping, request_size_max) != VXC_OK) {
         return VXC_ENOMEM;
     }
-    fill_pool(ops, POOL_SIZE + options->value_size);
-    rv = make_get(&ops->get);
-    rv = rv != VXC_OK ? rv : make_put(&ops->put, vxc_slice(ops->pool, options->value_size));
+    fill_random_value_pool(ops, POOL_SIZE + options->value_size);
+    rv = make_get_template(&ops->get);
+    rv =
+        rv != VXC_OK ? rv : make_put_template(&ops->put, vxc_slice(ops->pool, options->value_size));
     rv = rv != VXC_OK
              ? rv
              : vxc_frame_finish(&ops->ping,
@@ -135,7 +136,7 @@ int vxc_load_ops_init(struct vxc_load_ops *ops, const struct vxc_load_options *o
                                                 VXC_KIND_PING, 0));
     for (unsigned i = 0; rv == VXC_OK && i < VXC_LOAD_DIGITS_MAX; i++) {
         rv = vxc_buffer_reserve(&ops->add[i], request_size_max);
-        rv = rv != VXC_OK ? rv : make_add(&ops->add[i], i + 1);
+        rv = rv != VXC_OK ? rv : make_counter_add_template(&ops->add[i], i + 1);
     }
     return rv;
 }
@@ -173,11 +174,11 @@ static void append_get(struct vxc_load_ops *ops, uint32_t request_id, struct vxc
     uint8_t *frame = copy_frame(out, &ops->get);
 
     write_digits(frame + KEY_OFFSET + 4, KEY_SIZE - 4, random_below(ops, ops->options->keys));
-    vxc_frame_seal(frame, request_id);
+    vxc_frame_rewrite_request_id(frame, request_id);
 }
 
-void vxc_load_put_fill(struct vxc_load_ops *ops, uint64_t key, uint32_t request_id,
-                       struct vxc_buffer *out)
+void vxc_load_append_fill_request(struct vxc_load_ops *ops, uint64_t key, uint32_t request_id,
+                                  struct vxc_buffer *out)
 {
     const uint32_t value_size = ops->options->value_size;
     uint8_t *frame = copy_frame(out, &ops->put);
@@ -186,7 +187,7 @@ void vxc_load_put_fill(struct vxc_load_ops *ops, uint64_t key, uint32_t request_
     memcpy(out->data + out->size, ops->pool + next_random(ops) % POOL_SIZE, value_size);
     memset(out->data + out->size + value_size, 0, PUT_TAIL);
     out->size += value_size + PUT_TAIL;
-    vxc_frame_seal(frame, request_id);
+    vxc_frame_rewrite_request_id(frame, request_id);
 }
 
 static void append_counter_add(struct vxc_load_ops *ops, uint32_t request_id,
@@ -197,7 +198,7 @@ static void append_counter_add(struct vxc_load_ops *ops, uint32_t request_id,
     uint8_t *frame = copy_frame(out, &ops->add[digits - 1]);
 
     write_digits(frame + NUMBER_OFFSET, digits, number);
-    vxc_frame_seal(frame, request_id);
+    vxc_frame_rewrite_request_id(frame, request_id);
 }
 
 /* Only lock requests need a session. Their sequence numbers start at 1, and the floor acknowledges
@@ -218,7 +219,8 @@ static void append_lock_request(const struct vxc_load_ops *ops, unsigned connect
     (void)vxc_frame_finish(out, at);  /* cannot fail for so small a frame */
 }
 
-static enum vxc_load_op op_of(const struct vxc_load_ops *ops, unsigned connection, uint64_t nth)
+static enum vxc_load_op operation_of_nth_request(const struct vxc_load_ops *ops,
+                                                 unsigned connection, uint64_t nth)
 {
     uint64_t decile;
 
@@ -229,12 +231,12 @@ static enum vxc_load_op op_of(const struct vxc_load_ops *ops, unsigned connectio
     return decile < 7 ? VXC_LOAD_MAP_GET : decile < 9 ? VXC_LOAD_MAP_PUT : VXC_LOAD_COUNTER_ADD;
 }
 
-void vxc_load_put_request(struct vxc_load_ops *ops, unsigned connection, uint64_t nth,
-                          uint32_t request_id, struct vxc_buffer *out)
+void vxc_load_append_request(struct vxc_load_ops *ops, unsigned connection, uint64_t nth,
+                             uint32_t request_id, struct vxc_buffer *out)
 {
-    switch (op_of(ops, connection, nth)) {
+    switch (operation_of_nth_request(ops, connection, nth)) {
     case VXC_LOAD_MAP_PUT:
-        vxc_load_put_fill(ops, random_below(ops, ops->options->keys), request_id, out);
+        vxc_load_append_fill_request(ops, random_below(ops, ops->options->keys), request_id, out);
         break;
     case VXC_LOAD_MAP_GET:
         append_get(ops, request_id, out);
@@ -246,7 +248,7 @@ void vxc_load_put_request(struct vxc_load_ops *ops, unsigned connection, uint64_
         append_lock_request(ops, connection, nth, request_id, out);
         break;
     default:
-        vxc_frame_seal(copy_frame(out, &ops->ping), request_id);
+        vxc_frame_rewrite_request_id(copy_frame(out, &ops->ping), request_id);
     }
 }
 
@@ -300,7 +302,7 @@ int vxc_load_check_reply(const struct vxc_load_ops *ops, unsigned connection, ui
 {
     static const uint16_t lock_kinds[] = {VXC_KIND_LOCK_REPLY, VXC_KIND_TRUTH_REPLY};
 
-    switch (op_of(ops, connection, nth)) {
+    switch (operation_of_nth_request(ops, connection, nth)) {
     case VXC_LOAD_MAP_PUT:
         return vxc_load_check_put_reply(reply);
     case VXC_LOAD_MAP_GET:

@@ -37,19 +37,19 @@ void vxc_load_ops_deinit(struct vxc_load_ops *ops);
 size_t vxc_load_request_size_max(const struct vxc_load_options *options);
 
 /* Appends the `nth` request (from 0) of a connection. `out` must have enough capacity. */
-void vxc_load_put_request(struct vxc_load_ops *ops, unsigned connection, uint64_t nth,
-                          uint32_t request_id, struct vxc_buffer *out);
+void vxc_load_append_request(struct vxc_load_ops *ops, unsigned connection, uint64_t nth,
+                             uint32_t request_id, struct vxc_buffer *out);
 
 /* Appends a put of `key`, whatever the configured operation is. */
-void vxc_load_put_fill(struct vxc_load_ops *ops, uint64_t key, uint32_t request_id,
-                       struct vxc_buffer *out);
+void vxc_load_append_fill_request(struct vxc_load_ops *ops, uint64_t key, uint32_t request_id,
+                                  struct vxc_buffer *out);
 
 /* Returns VXC_OK if the request succeeded and, for a get, the value has the right size. Otherwise
  * returns the server's code, VXC_ENOTFOUND, VXC_ENOTHELD, or VXC_EPROTO for an unexpected reply.
  * Reads only the first bytes of the payload. */
 int vxc_load_check_reply(const struct vxc_load_ops *ops, unsigned connection, uint64_t nth,
                          const struct vxc_frame *reply);
-/* Checks the reply to vxc_load_put_fill(). */
+/* Checks the reply to vxc_load_append_fill_request(). */
 int vxc_load_check_put_reply(const struct vxc_frame *reply);
 
 #endif

@@ -47,7 +47,7 @@ int vxc_load_tls_handshake(struct load *l, struct load_conn *c)
     return vxc_tls_handshake(c->tls, &in, &c->sealed, l->err);
 }
 
-int vxc_load_tls_seal(struct load *l, struct load_conn *c)
+int vxc_load_tls_encrypt_output(struct load *l, struct load_conn *c)
 {
     int rv;
 

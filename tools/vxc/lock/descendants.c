@@ -134,7 +134,7 @@ bool vxc_descendants_signal(pid_t root, int number, const struct vxc_descendants
     return listed;
 }
 
-bool vxc_descendants_spare(pid_t root, struct vxc_descendants_spared *spared)
+bool vxc_descendants_spare_current_children(pid_t root, struct vxc_descendants_spared *spared)
 {
     struct processes all = {0};
     bool done = list_processes(&all);

@@ -29,6 +29,6 @@ bool vxc_descendants_signal(pid_t root, int number, const struct vxc_descendants
 
 /* Records the current children of `root`. Returns false if they cannot be listed or are too
  * many. */
-bool vxc_descendants_spare(pid_t root, struct vxc_descendants_spared *spared);
+bool vxc_descendants_spare_current_children(pid_t root, struct vxc_descendants_spared *spared);
 
 #endif

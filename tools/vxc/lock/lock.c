@@ -25,7 +25,7 @@ static uint64_t age_of(uint64_t since_ms, uint64_t now_ms)
     return now_ms - vxc_min_u64(since_ms, now_ms);
 }
 
-static int read_time(struct vxc_cli *cli, uint64_t *now_ms)
+static int read_cluster_time_if_json(struct vxc_cli *cli, uint64_t *now_ms)
 {
     *now_ms = 0;
     return vxc_out_is_json(&cli->out) ? vxc_cli_status_number(cli, "cluster_time_ms", now_ms) : 0;
@@ -84,7 +84,7 @@ static int list_rows(struct vxc_cli *cli)
     static const char *const json_columns[] = {LOCK_COLUMNS, EXTRA_COLUMNS, NULL};
     struct vxc_request request = vxc_view_list_request(cli, VXC_CALL_LOCK_LIST);
     uint64_t now_ms;
-    int rv = read_time(cli, &now_ms);
+    int rv = read_cluster_time_if_json(cli, &now_ms);
 
     vxc_out_begin(&cli->out, vxc_out_is_json(&cli->out) ? json_columns : columns);
     rv = rv != 0 ? rv : vxc_cli_select_rows(cli, &request, &now_ms, on_lock);
@@ -142,7 +142,7 @@ static int queue_json(struct vxc_list waiters, bool has_extras, uint64_t now_ms,
     return rv != 0 ? rv : put_text(out, "]");
 }
 
-static int info_row(struct vxc_cli *cli)
+static int show_lock_info_row(struct vxc_cli *cli)
 {
     static const char *const columns[] = {LOCK_COLUMNS, "queue", NULL};
     static const char *const json_columns[] = {LOCK_COLUMNS, "queue", EXTRA_COLUMNS, NULL};
@@ -152,7 +152,7 @@ static int info_row(struct vxc_cli *cli)
     struct vxc_reply reply;
     struct vxc_message m;
     uint64_t now_ms;
-    int rv = read_time(cli, &now_ms);
+    int rv = read_cluster_time_if_json(cli, &now_ms);
 
     request.name = vxc_text(cli->argv[0]);
     rv = rv != 0 ? rv : vxc_cli_call(cli, &request, &reply);
@@ -178,7 +178,7 @@ static int info_row(struct vxc_cli *cli)
 
 static int run_info(struct vxc_cli *cli)
 {
-    return vxc_view_run(cli, vxc_view_lock, info_row);
+    return vxc_view_run(cli, vxc_view_lock, show_lock_info_row);
 }
 
 /* ---- acquire, release: a lock that outlives the command ---- */
@@ -186,7 +186,7 @@ static int run_info(struct vxc_cli *cli)
 #define SECRET_SIZE 16u /* bytes of a session secret */
 
 /* The handle has everything needed to resume the session: id, next sequence, token, secret. */
-static int put_handle(struct vxc_cli *cli, uint64_t token)
+static int show_token_and_session_handle(struct vxc_cli *cli, uint64_t token)
 {
     static const char *const columns[] = {"token", "handle", NULL};
     struct vxc_session_handle session;
@@ -214,14 +214,14 @@ static int run_acquire(struct vxc_cli *cli)
     int rv = vxc_lock_wait_options(cli, &wait);
 
     if (rv == 0) {
-        rv = vxc_cli_signals(cli, 0, &signals);
+        rv = vxc_cli_open_signal_fd(cli, 0, &signals);
     }
     if (rv == 0) {
-        rv = vxc_cli_client(cli);
+        rv = vxc_cli_ensure_client(cli);
     }
     if (rv == 0) {
         vxc_client_close_grace(cli->client, 0); /* the lock is meant to outlive this command */
-        rv = vxc_cli_session(cli, wait.lease_ms);
+        rv = vxc_cli_open_session(cli, wait.lease_ms);
     }
     if (rv == 0) {
         rv = vxc_lock_wait_acquire(cli, &wait, cli->argv[0], signals);
@@ -235,11 +235,11 @@ static int run_acquire(struct vxc_cli *cli)
     }
     vxc_cli_print_message(
         cli, "acquired the lock; it expires in %u ms unless it is released earlier", wait.lease_ms);
-    return put_handle(cli, wait.token);
+    return show_token_and_session_handle(cli, wait.token);
 }
 
 /* Parses the three numbers of a handle, and advances *handle to the secret. */
-static bool read_numbers(const char **handle, uint64_t numbers[3])
+static bool parse_handle_numbers(const char **handle, uint64_t numbers[3])
 {
     for (int i = 0; i < 3; i++) {
         const size_t size = strcspn(*handle, ".");
@@ -266,14 +266,14 @@ static int run_release(struct vxc_cli *cli)
     struct vxc_session_handle session = {.secret_size = SECRET_SIZE};
     int rv;
 
-    if (!read_numbers(&handle, numbers) ||
+    if (!parse_handle_numbers(&handle, numbers) ||
         vxc_text_hex_decode(handle, session.secret, SECRET_SIZE) != VXC_OK) {
         return vxc_cli_fail(
             cli, VXC_EXIT_USAGE,
             "invalid lock handle \"%s\": expected the handle that vxc lock acquire printed",
             cli->argv[1]);
     }
-    rv = vxc_cli_client(cli);
+    rv = vxc_cli_ensure_client(cli);
     if (rv != 0) {
         return rv;
     }

@@ -16,9 +16,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-struct front {
+struct front_process {
     struct vxc_cli *cli;
-    struct vxc_lock_shared *shared;
+    struct vxc_lock_shared_memory *shared;
     pid_t supervisor;
     int signals;
     struct vxc_descendants_spared spared; /* children that predate the supervisor */
@@ -30,7 +30,7 @@ struct front {
 };
 
 /* Routes termination, job control and user-defined signals to a signalfd. */
-static int open_signal_fd(struct front *f, sigset_t *inherited)
+static int open_signal_fd(struct front_process *f, sigset_t *inherited)
 {
     static const int numbers[] = {SIGHUP,  SIGINT,  SIGQUIT, SIGTERM, SIGUSR1,
                                   SIGUSR2, SIGTSTP, SIGCONT, SIGCHLD};
@@ -51,7 +51,7 @@ static int open_signal_fd(struct front *f, sigset_t *inherited)
 }
 
 /* Stops this process like Ctrl-Z. That has no effect if no shell could resume it. */
-static void suspend_self(struct front *f)
+static void suspend_self(struct front_process *f)
 {
     sigset_t set;
 
@@ -69,7 +69,7 @@ static bool is_terminating_signal(int number)
     return number == SIGINT || number == SIGTERM || number == SIGHUP || number == SIGQUIT;
 }
 
-static void forward_signals(struct front *f)
+static void forward_signals(struct front_process *f)
 {
     struct signalfd_siginfo info;
 
@@ -117,7 +117,7 @@ static void reap_children(pid_t command, int *result)
 
 /* The supervisor was killed, so the lock is not being renewed. Kills the command's processes, which
  * this process has adopted. */
-static int kill_orphans(const struct front *f)
+static int kill_orphans(const struct front_process *f)
 {
     const uint64_t give_up_ms = vxc_lock_now_ms(f->shared) + VXC_LOCK_KILL_MS;
     const pid_t command = (pid_t)atomic_load(&f->shared->command_pid);
@@ -141,7 +141,7 @@ static int kill_orphans(const struct front *f)
         (void)poll(NULL, 0, 10);
     }
     /* Best effort: close the session, so that waiters need not wait for the lease to expire. */
-    if (!f->sigterm_sent && vxc_cli_client(f->cli) == 0 &&
+    if (!f->sigterm_sent && vxc_cli_ensure_client(f->cli) == 0 &&
         vxc_client_session_resume(f->cli->client, &f->shared->session) == VXC_OK) {
         (void)vxc_client_session_close(f->cli->client);
     }
@@ -150,7 +150,7 @@ static int kill_orphans(const struct front *f)
 
 /* Enforces the lease if the supervisor is stopped or stuck and does not report renewals. Returns
  * the time until the next check in ms, or -1. */
-static int check_supervisor(struct front *f)
+static int check_supervisor(struct front_process *f)
 {
     const uint64_t now_ms = vxc_lock_now_ms(f->shared);
     const uint64_t expiry_ms = atomic_load(&f->shared->expiry_ms);
@@ -187,7 +187,7 @@ static int check_supervisor(struct front *f)
     return (int)(expiry_ms - now_ms) + 1;
 }
 
-static int wait_for_supervisor(struct front *f)
+static int wait_for_supervisor(struct front_process *f)
 {
     struct pollfd poller = {.fd = f->signals, .events = POLLIN};
 
@@ -204,7 +204,7 @@ static int wait_for_supervisor(struct front *f)
 
 /* If Ctrl-C killed the command, dies from SIGINT too; otherwise a calling shell would continue its
  * script. */
-static void reraise_sigint(const struct front *f)
+static void reraise_sigint(const struct front_process *f)
 {
     sigset_t set;
 
@@ -219,7 +219,7 @@ static void reraise_sigint(const struct front *f)
 
 int vxc_run_lock_run(struct vxc_cli *cli)
 {
-    struct front f = {.cli = cli, .signals = -1};
+    struct front_process f = {.cli = cli, .signals = -1};
     const pid_t front = getpid();
     struct vxc_lock_wait wait;
     sigset_t inherited;
@@ -238,7 +238,8 @@ int vxc_run_lock_run(struct vxc_cli *cli)
         (void)fflush(NULL); /* or the child would repeat buffered output */
         /* Adopt the command's orphans only if they can be distinguished from this process's earlier
          * children, which must not be killed. */
-        f.is_subreaper = !has_children() || vxc_descendants_spare(getpid(), &f.spared);
+        f.is_subreaper =
+            !has_children() || vxc_descendants_spare_current_children(getpid(), &f.spared);
         (void)prctl(PR_SET_CHILD_SUBREAPER, f.is_subreaper ? 1 : 0); /* supported since Linux 3.4 */
         f.supervisor = fork();
         if (f.supervisor == 0) {

@@ -22,7 +22,7 @@
 
 struct supervisor {
     struct vxc_cli *cli;
-    struct vxc_lock_shared *shared;
+    struct vxc_lock_shared_memory *shared;
     pid_t front, command;
     uint32_t lease_ms;
     uint64_t kill_after_ms; /* from a forwarded SIGTERM or SIGINT to SIGKILL */
@@ -51,7 +51,7 @@ static uint64_t read_ms(clockid_t clock)
     return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 }
 
-uint64_t vxc_lock_now_ms(const struct vxc_lock_shared *shared)
+uint64_t vxc_lock_now_ms(const struct vxc_lock_shared_memory *shared)
 {
     return read_ms(atomic_load(&shared->server_is_local) ? CLOCK_MONOTONIC : CLOCK_BOOTTIME);
 }
@@ -109,7 +109,7 @@ static int fork_command(struct supervisor *s, const sigset_t *inherited, int *ga
 
 /* Suspends the original vxc process along with the command, so that the calling shell takes the
  * terminal back. */
-static void mirror_stop(struct supervisor *s)
+static void suspend_parent_with_command(struct supervisor *s)
 {
     siginfo_t info = {0};
 
@@ -133,7 +133,7 @@ static void reap_children(struct supervisor *s)
             continue;
         }
         if (WIFSTOPPED(status)) {
-            mirror_stop(s);
+            suspend_parent_with_command(s);
             continue;
         }
         if (s->command_stopped) {
@@ -165,12 +165,12 @@ static void on_notice(void *data, const struct vxc_notice *notice)
 
 /* The lock counts as lost a tenth of the lease early, to allow for clock drift and for the command
  * to exit. */
-static uint64_t lost_at_ms(const struct supervisor *s)
+static uint64_t lock_presumed_lost_at_ms(const struct supervisor *s)
 {
     return s->contact_ms + s->lease_ms - s->lease_ms / 10;
 }
 
-static uint64_t expiry_ms(const struct supervisor *s)
+static uint64_t command_kill_deadline_ms(const struct supervisor *s)
 {
     return s->contact_ms + s->lease_ms - s->lease_ms / 50;
 }
@@ -185,8 +185,8 @@ static void update_lease_deadlines(struct supervisor *s)
     if (silence_ms >= 0 && contact_mono_ms > s->contact_mono_ms + ROUNDING_MS) {
         s->contact_mono_ms = contact_mono_ms;
         s->contact_ms = vxc_lock_now_ms(s->shared) - (uint64_t)silence_ms;
-        atomic_store(&s->shared->expiry_ms, expiry_ms(s));
-        atomic_store(&s->shared->lost_at_ms, lost_at_ms(s));
+        atomic_store(&s->shared->expiry_ms, command_kill_deadline_ms(s));
+        atomic_store(&s->shared->lost_at_ms, lock_presumed_lost_at_ms(s));
     }
 }
 
@@ -201,10 +201,10 @@ static void schedule_termination(struct supervisor *s, uint64_t sigterm_at_ms,
 
 /* Schedules termination if the lock is lost, the original vxc process was killed, or the command
  * has exited and left processes behind. */
-static void check_termination(struct supervisor *s, uint64_t now_ms)
+static void schedule_termination_if_needed(struct supervisor *s, uint64_t now_ms)
 {
     s->session_lost = s->session_lost || vxc_client_session(s->cli->client) == 0;
-    if (!s->lock_lost && (s->session_lost || now_ms >= lost_at_ms(s))) {
+    if (!s->lock_lost && (s->session_lost || now_ms >= lock_presumed_lost_at_ms(s))) {
         const char *cause = s->session_lost ? s->loss_reason : vxc_client_message(s->cli->client);
 
         s->lock_lost = true;
@@ -216,7 +216,8 @@ static void check_termination(struct supervisor *s, uint64_t now_ms)
         if (cause[0] != '\0') {
             (void)fprintf(stderr, "  %s\n", cause);
         }
-        schedule_termination(s, now_ms, s->session_lost ? now_ms + VXC_LOCK_KILL_MS : expiry_ms(s));
+        schedule_termination(
+            s, now_ms, s->session_lost ? now_ms + VXC_LOCK_KILL_MS : command_kill_deadline_ms(s));
     }
     if (!s->front_died && getppid() != s->front) {
         s->front_died = true;
@@ -300,7 +301,7 @@ static void forward_signals(struct supervisor *s, int signals)
 
 static int64_t poll_timeout_ms(const struct supervisor *s, uint64_t now_ms)
 {
-    uint64_t due_ms = s->lock_lost ? NEVER : lost_at_ms(s);
+    uint64_t due_ms = s->lock_lost ? NEVER : lock_presumed_lost_at_ms(s);
 
     due_ms = !s->sigterm_sent && s->sigterm_at_ms < due_ms ? s->sigterm_at_ms : due_ms;
     due_ms = s->sigkill_at_ms < due_ms ? s->sigkill_at_ms : due_ms;
@@ -323,7 +324,7 @@ static int supervise(struct supervisor *s, int signals)
         }
         update_lease_deadlines(s);
         const uint64_t now_ms = vxc_lock_now_ms(s->shared);
-        check_termination(s, now_ms);
+        schedule_termination_if_needed(s, now_ms);
         if (!send_due_signals(s, now_ms)) {
             break;
         }
@@ -369,7 +370,7 @@ static bool is_loopback_address(const char *address)
  * lease even if a proxy closes the connection. If this process is killed, its parent closes the
  * session with the handle. The response to a following read shows that the server has received the
  * change. */
-static int disable_grace(struct supervisor *s)
+static int disable_grace_period(struct supervisor *s)
 {
     struct vxc_client *client = s->cli->client;
     struct vxc_request get = vxc_request(VXC_CALL_LOCK_GET);
@@ -391,7 +392,7 @@ static int disable_grace(struct supervisor *s)
 static int start_and_supervise(struct supervisor *s, const struct vxc_lock_wait *wait, int gate,
                                int *signals)
 {
-    int rv = disable_grace(s);
+    int rv = disable_grace_period(s);
 
     rv = rv != 0 ? rv : open_signal_fd(s, true, signals);
     if (rv != 0) {
@@ -416,7 +417,7 @@ static int start_and_supervise(struct supervisor *s, const struct vxc_lock_wait 
 static int acquire_and_run(struct supervisor *s, struct vxc_lock_wait *wait, int gate, int *signals)
 {
     struct vxc_cli *cli = s->cli;
-    int rv = vxc_cli_session(cli, wait->lease_ms);
+    int rv = vxc_cli_open_session(cli, wait->lease_ms);
 
     if (rv != 0) {
         return rv;
@@ -433,7 +434,8 @@ static int acquire_and_run(struct supervisor *s, struct vxc_lock_wait *wait, int
 }
 
 int vxc_lock_supervise(struct vxc_cli *cli, struct vxc_lock_wait *wait,
-                       struct vxc_lock_shared *shared, pid_t front, const sigset_t *inherited)
+                       struct vxc_lock_shared_memory *shared, pid_t front,
+                       const sigset_t *inherited)
 {
     struct supervisor s = {.cli = cli,
                            .shared = shared,
@@ -442,8 +444,8 @@ int vxc_lock_supervise(struct vxc_cli *cli, struct vxc_lock_wait *wait,
                            .sigterm_at_ms = NEVER,
                            .sigkill_at_ms = NEVER};
     int gate = -1, signals = -1;
-    int rv =
-        vxc_cli_time(cli, VXC_OPTION_KILL_AFTER, VXC_LOCK_KILL_AFTER_MS_DEFAULT, &s.kill_after_ms);
+    int rv = vxc_cli_parse_duration(cli, VXC_OPTION_KILL_AFTER, VXC_LOCK_KILL_AFTER_MS_DEFAULT,
+                                    &s.kill_after_ms);
 
     if (rv == 0) {
         rv = fork_command(&s, inherited, &gate);

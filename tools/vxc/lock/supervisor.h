@@ -20,7 +20,7 @@
 
 /* Memory shared by the front (the original vxc process) and its child, the supervisor. Times are
  * from vxc_lock_now_ms(). */
-struct vxc_lock_shared {
+struct vxc_lock_shared_memory {
     _Atomic bool server_is_local;      /* the server is on this host, and is suspended with it */
     struct vxc_session_handle session; /* the lock's session; valid once `command_pid` is set */
     _Atomic int64_t command_pid;       /* 0 until the command runs */
@@ -41,11 +41,12 @@ enum vxc_lock_signal_target {
 
 /* Returns a time that advances like the server's: it includes system suspend, unless the server is
  * on this host. */
-uint64_t vxc_lock_now_ms(const struct vxc_lock_shared *shared);
+uint64_t vxc_lock_now_ms(const struct vxc_lock_shared_memory *shared);
 
 /* Runs the supervisor: acquires the lock, runs the command and returns its exit status. `front` is
  * the parent process; `inherited` is the signal mask that the front started with. */
 int vxc_lock_supervise(struct vxc_cli *cli, struct vxc_lock_wait *wait,
-                       struct vxc_lock_shared *shared, pid_t front, const sigset_t *inherited);
+                       struct vxc_lock_shared_memory *shared, pid_t front,
+                       const sigset_t *inherited);
 
 #endif

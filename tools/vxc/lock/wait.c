@@ -8,10 +8,10 @@
 int vxc_lock_wait_options(struct vxc_cli *cli, struct vxc_lock_wait *wait)
 {
     uint64_t wait_ms;
-    int rv = vxc_cli_time(cli, VXC_OPTION_WAIT, 0, &wait_ms);
+    int rv = vxc_cli_parse_duration(cli, VXC_OPTION_WAIT, 0, &wait_ms);
 
     if (rv == 0) {
-        rv = vxc_cli_lease(cli, &wait->lease_ms);
+        rv = vxc_cli_parse_lease(cli, &wait->lease_ms);
     }
     if (rv == 0 && vxc_cli_has(cli, VXC_OPTION_WAIT) && vxc_cli_has(cli, VXC_OPTION_NO_WAIT)) {
         rv = vxc_cli_fail(cli, VXC_EXIT_USAGE, "--wait and --no-wait are mutually exclusive");
@@ -60,7 +60,7 @@ static bool is_server_unresponsive(const struct vxc_cli *cli, const struct vxc_l
 }
 
 /* Frees the client, which cancels the request while its callback data is still valid. */
-static int give_up(struct vxc_cli *cli, int status)
+static int cancel_lock_wait(struct vxc_cli *cli, int status)
 {
     vxc_client_free(cli->client);
     cli->client = NULL;
@@ -86,10 +86,10 @@ int vxc_lock_wait_acquire(struct vxc_cli *cli, struct vxc_lock_wait *wait, const
     while (!a.done) {
         if (vxc_cli_poll(cli, signals, 1000) && read(signals, &info, sizeof info) > 0) {
             (void)vxc_client_session_close(cli->client); /* leaves the lock's queue */
-            return give_up(cli, VXC_EXIT_SIGNAL + (int)info.ssi_signo);
+            return cancel_lock_wait(cli, VXC_EXIT_SIGNAL + (int)info.ssi_signo);
         }
         if (!a.done && is_server_unresponsive(cli, wait)) {
-            return give_up(
+            return cancel_lock_wait(
                 cli, vxc_cli_fail(cli, VXC_EXIT_TIMEOUT,
                                   "the server stopped responding during the wait for the lock: %s",
                                   vxc_client_message(cli->client)));

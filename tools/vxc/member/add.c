@@ -82,16 +82,17 @@ static int put_host(struct vxc_buffer *out, const struct vxc_endpoint *endpoint,
     int rv;
 
     if (vxc_host_is_loopback(endpoint->host)) {
-        return !numeric || strcmp(host, "127.0.0.1") == 0 ? 0
-                                                          : vxc_start_put_option(out, "host", host);
+        return !numeric || strcmp(host, "127.0.0.1") == 0
+                   ? 0
+                   : vxc_cmdline_put_option(out, "host", host);
     }
-    rv = vxc_start_put_option(out, "host", host);
-    rv = rv != 0 || tls ? rv : vxc_start_put_option(out, "i-accept-plaintext-on", host);
-    return rv != 0 || numeric ? rv : vxc_start_put_option(out, "advertise", address);
+    rv = vxc_cmdline_put_option(out, "host", host);
+    rv = rv != 0 || tls ? rv : vxc_cmdline_put_option(out, "i-accept-plaintext-on", host);
+    return rv != 0 || numeric ? rv : vxc_cmdline_put_option(out, "advertise", address);
 }
 
 /* Settings of the existing members that the new node must share. */
-struct shared_settings {
+struct cluster_wide_settings {
     bool secret; /* the members use a shared secret, as they must off loopback */
     bool tls;
     bool require_auth;
@@ -101,7 +102,7 @@ struct shared_settings {
     char pinned_id[VXC_CLUSTER_ID_TEXT_SIZE];
 };
 
-static struct shared_settings read_shared_settings(struct vxc_cli *cli)
+static struct cluster_wide_settings read_shared_settings(struct vxc_cli *cli)
 {
     /* The primary's advertised address may not be valid from this machine, so use the connected
      * endpoint. */
@@ -109,7 +110,7 @@ static struct shared_settings read_shared_settings(struct vxc_cli *cli)
         vxc_poll_once_request(cli, vxc_client_endpoint(cli->client), RESPONSE_TIMEOUT_MS, NULL);
     const char *cluster_id = json_string_value(json_object_get(status, "cluster_id"));
     const char *admin_name = json_string_value(json_object_get(status, "admin_name"));
-    struct shared_settings shared_settings = {
+    struct cluster_wide_settings shared_settings = {
         .secret = json_is_true(json_object_get(status, "secret")),
         .tls = json_is_true(json_object_get(status, "tls")),
         .require_auth = json_is_true(json_object_get(status, "require_auth"))};
@@ -136,7 +137,7 @@ static int put_tls(struct vxc_cli *cli, struct vxc_buffer *out)
         vxc_cli_print_message(
             cli, "\"certs/node\" must be a copy of the other members' --tls directory");
     }
-    return vxc_start_put_option(out, "tls", named ? dir : "certs/node");
+    return vxc_cmdline_put_option(out, "tls", named ? dir : "certs/node");
 }
 
 /* Without --site the node would form the site "default" by itself. */
@@ -149,7 +150,7 @@ static int put_site(struct vxc_cli *cli, const struct vxc_members *members, stru
 
     vxc_topology_of_members(members, &topology);
     if (site != NULL && is_voter) {
-        vxc_member_warn_about_site(members, site);
+        vxc_member_warn_of_remote_voter(members, site);
     } else if (site == NULL && vxc_topology_has_sites(&topology)) {
         if (is_voter && topology.voting_sites == 1 && primary != NULL) {
             site = primary->site;
@@ -158,7 +159,7 @@ static int put_site(struct vxc_cli *cli, const struct vxc_members *members, stru
                 cli, "this cluster uses sites: make sure that vxcd is started with --site SITE");
         }
     }
-    return site == NULL ? 0 : vxc_start_put_option(out, "site", site);
+    return site == NULL ? 0 : vxc_cmdline_put_option(out, "site", site);
 }
 
 struct new_node {
@@ -173,7 +174,7 @@ static int put_command(struct vxc_cli *cli, const struct new_node *node,
 {
     const char *secret = getenv("VERTX_CLUSTER_SECRET_FILE");
     const bool off_loopback = !vxc_host_is_loopback(node->endpoint.host);
-    const struct shared_settings shared_settings = read_shared_settings(cli);
+    const struct cluster_wide_settings shared_settings = read_shared_settings(cli);
     struct vxc_buffer join_list = {0};
     bool exposed = false; /* some member has a non-loopback address */
     char text[96];
@@ -185,8 +186,8 @@ static int put_command(struct vxc_cli *cli, const struct new_node *node,
     rv = rv != 0 ? rv : put_site(cli, members, out);
     rv = rv != 0 ? rv : put_host(out, &node->endpoint, node->address, shared_settings.tls);
     rv = rv != 0 || !shared_settings.tls ? rv : put_tls(cli, out);
-    rv = rv != 0 ? rv : vxc_start_put_option(out, "port", node->endpoint.port);
-    rv = rv != 0 ? rv : vxc_start_put_option(out, "join", (const char *)join_list.data);
+    rv = rv != 0 ? rv : vxc_cmdline_put_option(out, "port", node->endpoint.port);
+    rv = rv != 0 ? rv : vxc_cmdline_put_option(out, "join", (const char *)join_list.data);
     if (rv == 0 && off_loopback && !exposed) {
         vxc_cli_print_message(
             cli,
@@ -196,24 +197,24 @@ static int put_command(struct vxc_cli *cli, const struct new_node *node,
     }
     if (rv == 0 && (off_loopback || exposed || shared_settings.secret)) {
         const bool named = secret != NULL && secret[0] != '\0';
-        rv = vxc_start_put_option(out, "secret-file", named ? secret : "secret");
+        rv = vxc_cmdline_put_option(out, "secret-file", named ? secret : "secret");
         if (!named) {
             vxc_cli_print_message(cli,
                                   "\"secret\" must be a copy of the other members' --secret-file");
         }
     }
     if (rv == 0 && shared_settings.require_auth) {
-        rv = vxc_start_put_option(out, "require-auth", NULL);
+        rv = vxc_cmdline_put_option(out, "require-auth", NULL);
     }
     if (rv == 0 && shared_settings.admin_name[0] != '\0') {
-        rv = vxc_start_put_option(out, "admin-name", shared_settings.admin_name);
+        rv = vxc_cmdline_put_option(out, "admin-name", shared_settings.admin_name);
     }
     if (rv == 0 && shared_settings.held_format != 0) {
         (void)snprintf(text, sizeof text, "%" PRIu64, shared_settings.held_format);
-        rv = vxc_start_put_option(out, "state-format", text);
+        rv = vxc_cmdline_put_option(out, "state-format", text);
     }
     if (rv == 0 && shared_settings.pinned_id[0] != '\0') {
-        rv = vxc_start_put_option(out, "cluster-id", shared_settings.pinned_id);
+        rv = vxc_cmdline_put_option(out, "cluster-id", shared_settings.pinned_id);
     }
     vxc_buffer_free(&join_list);
     return rv != 0 ? rv : vxc_buffer_put_u8(out, 0);
@@ -249,7 +250,7 @@ static int show_command(struct vxc_cli *cli, const struct new_node *node,
 
 /* ---- waiting for the node to catch up ---- */
 
-struct catch_up {
+struct catch_up_wait {
     uint64_t id;
     int signals;
     uint64_t deadline_ms;          /* UINT64_MAX = never */
@@ -260,7 +261,7 @@ struct catch_up {
 
 /* Draws the progress of a node without log entries: it has not started, or is fetching a
  * snapshot. */
-static void draw_initial_progress(struct vxc_cli *cli, struct catch_up *j, const char *address)
+static void draw_initial_progress(struct vxc_cli *cli, struct catch_up_wait *j, const char *address)
 {
     json_t *status =
         j->bar.enabled ? vxc_poll_once_request(cli, address, RESPONSE_TIMEOUT_MS, NULL) : NULL;
@@ -283,7 +284,7 @@ static void draw_initial_progress(struct vxc_cli *cli, struct catch_up *j, const
 
 /* Whether the node has reached the primary's index of the previous poll, or lags only slightly.
  * Errors return false, so the caller retries. */
-static bool has_caught_up(struct vxc_cli *cli, struct catch_up *j)
+static bool has_caught_up(struct vxc_cli *cli, struct catch_up_wait *j)
 {
     const struct vxc_member *member, *primary;
     struct vxc_members members;
@@ -320,12 +321,12 @@ static int promote(struct vxc_cli *cli, uint64_t id)
     struct vxc_request request = vxc_request(VXC_CALL_MEMBER_PROMOTE);
 
     request.id = id;
-    vxc_member_await_contact(cli, 0);
+    vxc_member_await_fresh_liveness(cli, 0);
     return vxc_client_call(cli->client, &request, NULL);
 }
 
 /* Sleeps for one poll interval. Returns the number of an interrupting signal, or 0. */
-static int sleep_between_polls(struct vxc_cli *cli, const struct catch_up *j)
+static int sleep_between_polls(struct vxc_cli *cli, const struct catch_up_wait *j)
 {
     const uint64_t until_ms = vxc_clock_now_ms() + POLL_MS;
     struct signalfd_siginfo info;
@@ -341,7 +342,7 @@ static int sleep_between_polls(struct vxc_cli *cli, const struct catch_up *j)
 
 /* Compares --site with the site that the node reports. Returns 0, or an exit status after a
  * message. */
-static int check_site(struct vxc_cli *cli, struct catch_up *j)
+static int check_reported_site(struct vxc_cli *cli, struct catch_up_wait *j)
 {
     const char *wanted = cli->value[VXC_OPTION_SITE];
 
@@ -356,13 +357,13 @@ static int check_site(struct vxc_cli *cli, struct catch_up *j)
                         j->id, j->site, wanted, wanted);
 }
 
-static int wait_and_promote(struct vxc_cli *cli, struct catch_up *j)
+static int wait_and_promote(struct vxc_cli *cli, struct catch_up_wait *j)
 {
     const bool standby = vxc_cli_has(cli, VXC_OPTION_STANDBY);
 
     for (;;) {
         int rv = has_caught_up(cli, j) ? VXC_OK : VXC_EBUSY;
-        if (rv == VXC_OK && check_site(cli, j) != 0) {
+        if (rv == VXC_OK && check_reported_site(cli, j) != 0) {
             return VXC_EXIT_CONFLICT;
         }
         if (rv == VXC_OK && !standby) {
@@ -404,12 +405,12 @@ static int wait_and_promote(struct vxc_cli *cli, struct catch_up *j)
 
 static int await_member(struct vxc_cli *cli, uint64_t id)
 {
-    struct catch_up j = {.id = id, .signals = -1};
+    struct catch_up_wait j = {.id = id, .signals = -1};
     uint64_t wait_ms;
-    int rv = vxc_cli_time(cli, VXC_OPTION_WAIT, 0, &wait_ms);
+    int rv = vxc_cli_parse_duration(cli, VXC_OPTION_WAIT, 0, &wait_ms);
 
     if (rv == 0) {
-        rv = vxc_cli_signals(cli, 0, &j.signals);
+        rv = vxc_cli_open_signal_fd(cli, 0, &j.signals);
     }
     if (rv != 0) {
         return rv;
@@ -435,7 +436,7 @@ static int check_reachable(struct vxc_cli *cli, const char *address,
 
     for (const struct vxc_member *m = members->list; m < members->list + members->count; m++) {
         if (m->rank != VXC_RANK_STANDBY &&
-            vxc_address_check_network(address, m->id, m->address, &err) != 0) {
+            vxc_address_check_reachable_by_voter(address, m->id, m->address, &err) != 0) {
             return vxc_cli_fail(cli, VXC_EXIT_USAGE, "%s", err.text);
         }
     }
@@ -444,12 +445,12 @@ static int check_reachable(struct vxc_cli *cli, const char *address,
 
 /* The cluster compares addresses as text, so this queries `address` to detect a member under
  * another name. Returns 0, or an exit status after a message. */
-static int check_address(struct vxc_cli *cli, const char *address)
+static int check_new_member_address(struct vxc_cli *cli, const char *address)
 {
     struct vxc_members members;
     json_t *remote_status, *own_status;
     uint64_t id;
-    int rv = vxc_cli_client(cli);
+    int rv = vxc_cli_ensure_client(cli);
 
     if (rv != 0 || vxc_members_request(cli, false, 0, &members) != VXC_OK) {
         return rv; /* the membership request will report the error */
@@ -484,10 +485,11 @@ int vxc_run_member_add(struct vxc_cli *cli)
     struct vxc_reply reply;
     uint64_t wait_ms;
     size_t count;
-    int rv = vxc_cli_count(cli, VXC_OPTION_ID, 1, INT64_MAX, 0, &request.id);
+    int rv = vxc_cli_parse_count(cli, VXC_OPTION_ID, 1, INT64_MAX, 0, &request.id);
 
     if (rv == 0) {
-        rv = vxc_cli_time(cli, VXC_OPTION_WAIT, 0, &wait_ms); /* validate before adding the node */
+        rv = vxc_cli_parse_duration(cli, VXC_OPTION_WAIT, 0,
+                                    &wait_ms); /* validate before adding the node */
     }
     if (rv == 0 && vxc_cli_has(cli, VXC_OPTION_SITE)) {
         rv = vxc_site_check_name(cli, cli->value[VXC_OPTION_SITE]);
@@ -502,7 +504,7 @@ int vxc_run_member_add(struct vxc_cli *cli)
             "invalid node address \"%s\": expected HOST:PORT, such as 127.0.0.1:7400",
             node.address);
     }
-    rv = check_address(cli, node.address);
+    rv = check_new_member_address(cli, node.address);
     if (rv != 0) {
         return rv;
     }

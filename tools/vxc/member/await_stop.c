@@ -34,7 +34,7 @@ enum {
 };
 
 /* One poll of the cluster. */
-struct cluster_view {
+struct cluster_poll {
     struct vxc_status_poll status_poll;
     const struct vxc_status_poll_row *own; /* the endpoint's row */
     /* For each row of the poll: the log index at which the node's stop was first announced; 0 = not
@@ -44,7 +44,8 @@ struct cluster_view {
 
 /* ---- announcements ---- */
 
-static void note_announcement(struct cluster_view *s, const struct vxc_session_record *session)
+static void record_stop_announcement(struct cluster_poll *s,
+                                     const struct vxc_session_record *session)
 {
     for (size_t i = 0; i < s->status_poll.count; i++) {
         const struct vxc_status *status = s->status_poll.rows[i].parsed;
@@ -62,7 +63,7 @@ static void note_announcement(struct cluster_view *s, const struct vxc_session_r
 
 /* Reads only sessions of the command's namespace, so that other tenants cannot fake an
  * announcement. */
-static int read_announcements(struct vxc_cli *cli, struct cluster_view *s)
+static int read_stop_announcements(struct vxc_cli *cli, struct cluster_poll *s)
 {
     const char *name = cli->value[VXC_OPTION_NAMESPACE];
     const struct vxc_slice own_namespace = vxc_slice_of_string(name != NULL ? name : "");
@@ -81,7 +82,7 @@ static int read_announcements(struct vxc_cli *cli, struct cluster_view *s)
         while (rv == VXC_OK && vxc_rows_next(&page.rows, &id, &record)) {
             if (vxc_session_record_read(record.size > 0 ? record : id, &session) == VXC_OK &&
                 vxc_slice_equal(vxc_slice_of(session.namespace_name), own_namespace)) {
-                note_announcement(s, &session);
+                record_stop_announcement(s, &session);
             }
         }
     } while (rv == VXC_OK && page.next.data != NULL);
@@ -90,7 +91,7 @@ static int read_announcements(struct vxc_cli *cli, struct cluster_view *s)
 }
 
 /* Announces first, so that of two concurrent commands at least one sees the other. */
-static int exchange_announcements(struct vxc_cli *cli, struct cluster_view *s)
+static int announce_stop_and_read_others(struct vxc_cli *cli, struct cluster_poll *s)
 {
     char name[sizeof ANNOUNCEMENT + VXC_STATUS_WORD_SIZE];
     int rv = VXC_OK;
@@ -99,12 +100,12 @@ static int exchange_announcements(struct vxc_cli *cli, struct cluster_view *s)
         (void)snprintf(name, sizeof name, ANNOUNCEMENT "%s", s->own->parsed->start_id);
         rv = vxc_client_session_open(cli->client, VXC_SESSION_TIMEOUT_MS_DEFAULT, vxc_text(name));
     }
-    return rv != VXC_OK ? rv : read_announcements(cli, s);
+    return rv != VXC_OK ? rv : read_stop_announcements(cli, s);
 }
 
 /* ---- the decision ---- */
 
-static const struct vxc_status_poll_row *find_row(const struct cluster_view *s, uint64_t id)
+static const struct vxc_status_poll_row *find_row(const struct cluster_poll *s, uint64_t id)
 {
     for (size_t i = 0; i < s->status_poll.count; i++) {
         if (s->status_poll.rows[i].id == id) {
@@ -119,7 +120,7 @@ static bool is_other_voter(const struct vxc_status *own, const struct vxc_status
     return member->is_voter && member->id != own->node_id;
 }
 
-static bool shares_quorum(const struct vxc_status *own)
+static bool is_one_of_several_voters(const struct vxc_status *own)
 {
     const struct vxc_status_member *self = vxc_status_member(own, own->node_id);
     bool has_other = false;
@@ -131,7 +132,7 @@ static bool shares_quorum(const struct vxc_status *own)
 }
 
 /* A voter that is down counts as stopping. If all are, waiting would preserve nothing. */
-static bool is_shutdown(const struct cluster_view *s)
+static bool are_all_other_voters_stopping(const struct cluster_poll *s)
 {
     const struct vxc_status *own = s->own->parsed;
 
@@ -147,13 +148,13 @@ static bool is_shutdown(const struct cluster_view *s)
 }
 
 /* Why the node must wait for this voter, or NULL. The result may point into `why`. */
-static const char *wait_reason(const struct cluster_view *s, const struct vxc_status_poll_row *row,
+static const char *wait_reason(const struct cluster_poll *s, const struct vxc_status_poll_row *row,
                                char why[CHECK_WHY_SIZE])
 {
     if (row == NULL || row->parsed == NULL) {
         return "it is not responding";
     }
-    if (!vxc_checks_in_sync(row->parsed, why)) {
+    if (!vxc_checks_node_is_caught_up(row->parsed, why)) {
         return why;
     }
     const uint64_t other_position = s->announced[row - s->status_poll.rows];
@@ -163,17 +164,17 @@ static const char *wait_reason(const struct cluster_view *s, const struct vxc_st
      * last. A lagging node need not wait for an earlier one, which is itself waiting for that node
      * to catch up. */
     return other_position != 0 && (own_position == 0 || other_position < own_position) &&
-                   vxc_checks_in_sync(s->own->parsed, why)
+                   vxc_checks_node_is_caught_up(s->own->parsed, why)
                ? "it is being stopped first"
                : NULL;
 }
 
 /* Writes `reason` only if the node must wait. */
-static bool must_wait(const struct cluster_view *s, char reason[REASON_SIZE])
+static bool must_wait(const struct cluster_poll *s, char reason[REASON_SIZE])
 {
     const struct vxc_status *own = s->own->parsed;
 
-    for (size_t i = 0; !is_shutdown(s) && i < own->member_count; i++) {
+    for (size_t i = 0; !are_all_other_voters_stopping(s) && i < own->member_count; i++) {
         const struct vxc_status_poll_row *row = find_row(s, own->members[i].id);
         char why[CHECK_WHY_SIZE];
         const char *text = is_other_voter(own, &own->members[i]) ? wait_reason(s, row, why) : NULL;
@@ -189,7 +190,7 @@ static bool must_wait(const struct cluster_view *s, char reason[REASON_SIZE])
 
 /* ---- waiting ---- */
 
-struct waiter {
+struct wait_state {
     uint64_t served_ms; /* when the node last had a primary, or the command started */
     uint64_t election_ms;
     bool has_warned;
@@ -199,7 +200,7 @@ struct waiter {
 enum { WAIT = -1 }; /* not an exit status: poll again */
 
 /* Returns an exit status, after a message if it is a failure, or WAIT. */
-static int decide(struct vxc_cli *cli, struct cluster_view *s, struct waiter *w)
+static int decide_stop_or_wait(struct vxc_cli *cli, struct cluster_poll *s, struct wait_state *w)
 {
     const struct vxc_status *own = s->own->parsed;
 
@@ -217,10 +218,10 @@ static int decide(struct vxc_cli *cli, struct cluster_view *s, struct waiter *w)
                    ? vxc_cli_fail_code(cli, s->own->err.code, s->own->err.text)
                    : WAIT;
     }
-    if (is_outage || !shares_quorum(own)) {
+    if (is_outage || !is_one_of_several_voters(own)) {
         return VXC_EXIT_DONE;
     }
-    if (own->primary_id != 0 && exchange_announcements(cli, s) != VXC_OK && !w->has_warned) {
+    if (own->primary_id != 0 && announce_stop_and_read_others(cli, s) != VXC_OK && !w->has_warned) {
         vxc_cli_warn("cannot coordinate with the stops of other members: %s",
                      vxc_client_message(cli->client));
         w->has_warned = true;
@@ -228,10 +229,10 @@ static int decide(struct vxc_cli *cli, struct cluster_view *s, struct waiter *w)
     return must_wait(s, w->reason) ? WAIT : VXC_EXIT_DONE;
 }
 
-/* Returns like decide(). */
-static int poll_cluster(struct vxc_cli *cli, struct waiter *w)
+/* Returns like decide_stop_or_wait(). */
+static int poll_cluster(struct vxc_cli *cli, struct wait_state *w)
 {
-    struct cluster_view s = {.own = NULL};
+    struct cluster_poll s = {.own = NULL};
     int rv = vxc_poll_once_discover(cli, vxc_min_u64(cli->timeout_ms, VXC_STATUS_POLL_MS),
                                     &s.status_poll, NULL, NULL);
 
@@ -241,7 +242,8 @@ static int poll_cluster(struct vxc_cli *cli, struct waiter *w)
         }
     }
     if (rv == 0) {
-        rv = s.own != NULL ? decide(cli, &s, w) : vxc_cli_fail_code(cli, VXC_EADDRESS, "");
+        rv = s.own != NULL ? decide_stop_or_wait(cli, &s, w)
+                           : vxc_cli_fail_code(cli, VXC_EADDRESS, "");
     }
     vxc_status_poll_free(&s.status_poll);
     return rv;
@@ -258,10 +260,10 @@ static int pause_for_poll(struct vxc_cli *cli, int signals)
 }
 
 /* Returns an exit status. */
-static int await_turn(struct vxc_cli *cli, uint64_t wait_ms, int signals)
+static int wait_until_safe_to_stop(struct vxc_cli *cli, uint64_t wait_ms, int signals)
 {
     const uint64_t start_ms = vxc_clock_now_ms();
-    struct waiter w = {.served_ms = start_ms, .election_ms = vxc_status_election_ms(NULL)};
+    struct wait_state w = {.served_ms = start_ms, .election_ms = vxc_status_election_ms(NULL)};
     char reported[REASON_SIZE] = "";
     int rv;
 
@@ -286,10 +288,10 @@ int vxc_run_member_await_stop(struct vxc_cli *cli)
 {
     uint64_t wait_ms;
     int signals = -1;
-    int rv = vxc_cli_time(cli, VXC_OPTION_WAIT, UINT64_MAX, &wait_ms);
+    int rv = vxc_cli_parse_duration(cli, VXC_OPTION_WAIT, UINT64_MAX, &wait_ms);
 
-    rv = rv != 0 ? rv : vxc_cli_signals(cli, 0, &signals);
-    rv = rv != 0 ? rv : vxc_cli_client(cli);
+    rv = rv != 0 ? rv : vxc_cli_open_signal_fd(cli, 0, &signals);
+    rv = rv != 0 ? rv : vxc_cli_ensure_client(cli);
     if (rv != 0) {
         return rv;
     }
@@ -298,7 +300,7 @@ int vxc_run_member_await_stop(struct vxc_cli *cli)
                             "several endpoints are set; select the member with -e HOST:PORT");
     }
     vxc_client_close_grace(cli->client, 0);
-    rv = await_turn(cli, wait_ms, signals);
+    rv = wait_until_safe_to_stop(cli, wait_ms, signals);
     if (rv != VXC_EXIT_DONE && vxc_client_session(cli->client) != 0) {
         /* if closing fails, the session expires anyway */
         (void)vxc_client_session_close(cli->client);

@@ -18,7 +18,7 @@ static bool decode_member(struct vxc_bytes bytes, struct vxc_member *member)
                                   .match_index = record.match_index,
                                   .silent_ms = record.silent_ms,
                                   .lag_ms = site.lag_ms};
-    vxc_site_copy(member->site, vxc_slice(site.site.data, site.site.size));
+    vxc_site_name_copy(member->site, vxc_slice(site.site.data, site.site.size));
     if (record.address.size > 0) {
         memcpy(member->address, record.address.data, record.address.size);
     }

@@ -41,7 +41,7 @@ int vxc_member_change(struct vxc_cli *cli, const struct vxc_request *request,
                       struct vxc_reply *reply)
 {
     const uint64_t deadline_ms = vxc_clock_now_ms() + cli->timeout_ms;
-    int rv = vxc_cli_client(cli);
+    int rv = vxc_cli_ensure_client(cli);
 
     if (rv != 0) {
         return rv;
@@ -62,13 +62,14 @@ int vxc_member_change(struct vxc_cli *cli, const struct vxc_request *request,
 /* Whether the primary still counts the member as reachable, although the member has shown no sign
  * of life in the last `within_ms`. This uses the replication lag if known, rather than the time
  * since the last message, because that message may have been in flight when the member failed. */
-static bool is_in_doubt(const struct vxc_member *member, uint64_t within_ms, uint64_t election_ms)
+static bool may_have_failed_unnoticed(const struct vxc_member *member, uint64_t within_ms,
+                                      uint64_t election_ms)
 {
     return member->silent_ms >= 0 && (uint64_t)member->silent_ms <= election_ms &&
            (uint64_t)(member->lag_ms >= 0 ? member->lag_ms : member->silent_ms) >= within_ms;
 }
 
-void vxc_member_await_contact(struct vxc_cli *cli, uint64_t ignored_id)
+void vxc_member_await_fresh_liveness(struct vxc_cli *cli, uint64_t ignored_id)
 {
     const uint64_t start_ms = vxc_clock_now_ms();
     json_t *status =
@@ -89,7 +90,7 @@ void vxc_member_await_contact(struct vxc_cli *cli, uint64_t ignored_id)
             return;
         }
         for (const struct vxc_member *m = members.list; m < members.list + members.count; m++) {
-            doubts += m->id != ignored_id && is_in_doubt(m, elapsed_ms, election_ms);
+            doubts += m->id != ignored_id && may_have_failed_unnoticed(m, elapsed_ms, election_ms);
         }
         if (doubts == 0) {
             return;
@@ -108,7 +109,7 @@ static int read_id(const struct vxc_cli *cli, const char *text, uint64_t *id)
 }
 
 /* Runs `promote` or `transfer`, which take a member id and print only the log index. */
-static int run_change(struct vxc_cli *cli)
+static int run_membership_change(struct vxc_cli *cli)
 {
     struct vxc_request request = vxc_request(cli->command->operation);
     struct vxc_reply reply;
@@ -118,14 +119,14 @@ static int run_change(struct vxc_cli *cli)
         rv = vxc_member_change(cli, &request, &reply);
     }
     if (rv == 0) {
-        vxc_cli_show_done(cli, &reply);
+        vxc_cli_show_write_index(cli, &reply);
     }
     return rv;
 }
 
 /* ---- promote ---- */
 
-void vxc_member_warn_about_site(const struct vxc_members *members, const char *site)
+void vxc_member_warn_of_remote_voter(const struct vxc_members *members, const char *site)
 {
     struct vxc_topology topology;
 
@@ -146,7 +147,7 @@ static int run_promote(struct vxc_cli *cli)
     uint64_t id;
     int rv = read_id(cli, cli->argv[0], &id);
 
-    rv = rv != 0 ? rv : vxc_cli_client(cli);
+    rv = rv != 0 ? rv : vxc_cli_ensure_client(cli);
     if (rv != 0) {
         return rv;
     }
@@ -155,10 +156,10 @@ static int run_promote(struct vxc_cli *cli)
         return vxc_cli_fail_code(cli, rv, vxc_client_message(cli->client));
     }
     const struct vxc_member *member = vxc_members_find(&members, id);
-    vxc_member_await_contact(cli, 0);
-    rv = run_change(cli);
+    vxc_member_await_fresh_liveness(cli, 0);
+    rv = run_membership_change(cli);
     if (rv == 0 && member != NULL) {
-        vxc_member_warn_about_site(&members, member->site);
+        vxc_member_warn_of_remote_voter(&members, member->site);
     }
     return rv;
 }
@@ -242,7 +243,7 @@ static int run_remove_or_demote(struct vxc_cli *cli)
     char before[96], after[96];
     int rv = read_id(cli, cli->argv[0], &request.id);
 
-    rv = rv != 0 ? rv : vxc_cli_client(cli);
+    rv = rv != 0 ? rv : vxc_cli_ensure_client(cli);
     if (rv != 0) {
         return rv;
     }
@@ -260,11 +261,11 @@ static int run_remove_or_demote(struct vxc_cli *cli)
         }
     }
     if (rv == 0 && voter) {
-        vxc_member_await_contact(cli, request.id);
+        vxc_member_await_fresh_liveness(cli, request.id);
     }
     rv = rv != 0 ? rv : vxc_member_change(cli, &request, &reply);
     if (rv == 0) {
-        vxc_cli_show_done(cli, &reply);
+        vxc_cli_show_write_index(cli, &reply);
         if (voter) {
             vxc_cli_print_message(
                 cli, "%s node %" PRIu64 "; before: %s; now: %s", removes ? "removed" : "demoted",
@@ -276,7 +277,7 @@ static int run_remove_or_demote(struct vxc_cli *cli)
 
 /* ---- list ---- */
 
-static void put_optional(struct vxc_cli *cli, int64_t ms)
+static void put_ms_or_null(struct vxc_cli *cli, int64_t ms)
 {
     if (ms >= 0) {
         vxc_out_i64(&cli->out, ms);
@@ -292,7 +293,7 @@ static void put_site(struct vxc_cli *cli, const struct vxc_member *member)
     } else {
         vxc_out_null(&cli->out);
     }
-    put_optional(cli, member->lag_ms);
+    put_ms_or_null(cli, member->lag_ms);
 }
 
 static const char *problem_text(const struct vxc_diagnosis *diagnosis, uint64_t id)
@@ -337,7 +338,7 @@ static int show_list(struct vxc_cli *cli, const struct vxc_members *members)
         vxc_out_text(&cli->out, m->address);
         vxc_cli_show_role(cli, vxc_member_role(m));
         vxc_out_u64(&cli->out, m->match_index);
-        put_optional(cli, m->silent_ms);
+        put_ms_or_null(cli, m->silent_ms);
         if (has_sites) {
             put_site(cli, m);
         }
@@ -356,7 +357,7 @@ static int run_list(struct vxc_cli *cli)
 {
     char why[VXC_ERROR_TEXT_MAX];
     struct vxc_members members;
-    int rv = vxc_cli_client(cli);
+    int rv = vxc_cli_ensure_client(cli);
 
     if (rv != 0) {
         return rv;
@@ -449,7 +450,7 @@ const struct vxc_cli_command vxc_member_commands[] = {
      .args_min = 0,
      .args_max = 1,
      .operation = VXC_CALL_MEMBER_TRANSFER,
-     .run = run_change},
+     .run = run_membership_change},
     {.name = "await-stop",
      .arguments = "",
      .help = "wait until a member can be stopped safely",

@@ -16,14 +16,14 @@ int vxc_member_change(struct vxc_cli *cli, const struct vxc_request *request,
  * accept a change that loses the quorum. Waits until every member except `ignored_id` (0 = none)
  * has responded to such a primary, or no longer counts. Errors are left for the change to
  * report. */
-void vxc_member_await_contact(struct vxc_cli *cli, uint64_t ignored_id);
+void vxc_member_await_fresh_liveness(struct vxc_cli *cli, uint64_t ignored_id);
 
 /* Reports a rejected change and returns the exit status. VXC_EINVAL does not count as a usage error
  * here. */
 int vxc_member_fail_change(const struct vxc_cli *cli, int code, const char *text);
 
 /* Warns if a voter in this site is the first one outside the active site. */
-void vxc_member_warn_about_site(const struct vxc_members *members, const char *site);
+void vxc_member_warn_of_remote_voter(const struct vxc_members *members, const char *site);
 
 int vxc_run_member_add(struct vxc_cli *cli);
 int vxc_run_member_await_stop(struct vxc_cli *cli);

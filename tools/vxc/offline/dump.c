@@ -23,7 +23,7 @@ void vxc_cli_dump_row(struct vxc_cli *cli, struct vxc_bytes first, struct vxc_by
         struct vxc_buffer decoded = {0};
 
         if (cli->out.terminal) {
-            vxc_show_dump_row(&decoded, row);
+            vxc_typed_append_dump_row(&decoded, row);
             row = vxc_buffer_slice(&decoded);
         }
         vxc_out_bytes(&cli->out, vxc_slice(first.data, first.size));
@@ -102,7 +102,7 @@ static int dump(struct vxc_cli *cli, struct vxc_dump_filter *filter)
 /* Only an explicit -n filters: a context must not shorten a dump unnoticed. */
 static int run_dump(struct vxc_cli *cli)
 {
-    struct vxc_dump_filter filter = {.name = vxc_cli_explicit(cli, VXC_OPTION_NAMESPACE)};
+    struct vxc_dump_filter filter = {.name = vxc_cli_explicit_option(cli, VXC_OPTION_NAMESPACE)};
     int rv;
 
     cli->value[VXC_OPTION_NAMESPACE] = NULL; /* connecting to the namespace would create it */

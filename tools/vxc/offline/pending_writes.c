@@ -11,7 +11,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-struct pending_wait {
+struct pending_writes_wait {
     const char *data;
     struct vxc_progress_bar *bar;
     bool has_node;
@@ -20,7 +20,7 @@ struct pending_wait {
 /* Takes both kinds of lock, because releases up to 0.2.0 use only flock(), and the portable node
  * only an fcntl() record lock. A file system without locks counts as success, because no node can
  * run there. */
-bool vxc_share_directory_lock(int fd)
+bool vxc_try_lock_directory_shared(int fd)
 {
     const struct flock shared = {.l_type = F_RDLCK, .l_whence = SEEK_SET};
 
@@ -39,14 +39,14 @@ bool vxc_has_running_node(const char *data)
     if (fd < 0) {
         return errno == EACCES; /* assume a running node: waiting for its writes would never end */
     }
-    locked = !vxc_share_directory_lock(fd);
+    locked = !vxc_try_lock_directory_shared(fd);
     (void)close(fd); /* releases the lock; a starting node retries */
     return locked;
 }
 
 static bool on_wait(void *data, const char *name, bool report)
 {
-    struct pending_wait *w = data;
+    struct pending_writes_wait *w = data;
 
     w->has_node = vxc_has_running_node(w->data);
     if (report) {
@@ -59,11 +59,11 @@ static bool on_wait(void *data, const char *name, bool report)
 
 int vxc_await_pending_writes(const char *data, struct vxc_progress_bar *bar, struct vxc_error *err)
 {
-    struct pending_wait w = {.data = data, .bar = bar};
+    struct pending_writes_wait w = {.data = data, .bar = bar};
     char path[PATH_MAX];
     int rv;
 
     (void)snprintf(path, sizeof path, "%s/log", data);
-    rv = vxc_log_await_pending(path, err, &w, on_wait);
+    rv = vxc_log_await_writes_of_dead_process(path, err, &w, on_wait);
     return w.has_node ? 0 : rv;
 }

@@ -10,7 +10,7 @@ struct vxc_progress_bar;
 
 /* Takes a shared lock on the open file DATA/lock, which excludes every kind of node until the file
  * is closed. False if a node holds it. */
-bool vxc_share_directory_lock(int fd);
+bool vxc_try_lock_directory_shared(int fd);
 
 /* Whether a node is running in the directory `data`; also true if this user cannot open the lock
  * file. */

@@ -88,7 +88,7 @@ static int open_log(struct offline_reader *o)
 static int open_empty_store(struct offline_reader *o)
 {
     const struct vxc_store_options options = {.synchronous = true};
-    struct vxc_scratch scratch = {.parent = vxc_temporary_directory(), .fd = -1};
+    struct vxc_scratch_state_file scratch = {.parent = vxc_temporary_directory(), .fd = -1};
 
     return vxc_scratch_open_store(&scratch, &options, &o->store, &o->err);
 }
@@ -101,14 +101,14 @@ static int verify_state(struct offline_reader *o)
     int rv = vxc_state_view_open(o->data, &view, &o->err);
 
     rv = rv != VXC_OK ? rv : vxc_inspection_verify(view, &o->err);
-    rv = vxc_state_view_check(view, rv, &o->err);
+    rv = vxc_state_view_check_valid(view, rv, &o->err);
     vxc_state_view_close(view);
     o->verified = rv == VXC_OK;
     return rv;
 }
 
 /* Installing a snapshot replaces the state before the log, so the two may contradict each other. */
-static int check_no_installation(struct offline_reader *o)
+static int check_no_snapshot_install(struct offline_reader *o)
 {
     char path[PATH_MAX];
 
@@ -176,7 +176,7 @@ static int replay(struct offline_reader *o)
 
 /* Reports entries missing from both state and log. A running node may just have compacted them, so
  * this is corruption only if the next attempt misses the same entry. */
-static int fail_gap(struct offline_reader *o)
+static int fail_log_gap(struct offline_reader *o)
 {
     const uint64_t applied_index = vxc_fsm_applied_index(o->fsm);
 
@@ -197,17 +197,17 @@ static int try_open_and_replay(struct offline_reader *o)
 {
     int rv = open_state(o);
 
-    rv = rv != VXC_OK ? rv : check_no_installation(o);
+    rv = rv != VXC_OK ? rv : check_no_snapshot_install(o);
     rv = rv != VXC_OK ? rv : open_log(o);
     o->has_pending_restore =
         rv == VXC_OK && vxc_restore_entry_pending_index(o->data) == vxc_log_last_index(o->log) &&
         vxc_log_last_index(o->log) > 0;
     if (rv == VXC_OK && vxc_log_last_index(o->log) > vxc_fsm_applied_index(o->fsm) &&
         vxc_log_first_index(o->log) > vxc_fsm_applied_index(o->fsm) + 1) {
-        rv = fail_gap(o);
+        rv = fail_log_gap(o);
     }
     rv = rv != VXC_OK ? rv : replay(o);
-    return vxc_state_view_check(o->view, rv, &o->err);
+    return vxc_state_view_check_valid(o->view, rv, &o->err);
 }
 
 static int open_and_replay(struct offline_reader *o)
@@ -222,10 +222,10 @@ static int open_and_replay(struct offline_reader *o)
 }
 
 /* Returns 0 if the rows that were read can be printed, or an exit status after a message. */
-static int check_reads(struct offline_reader *o)
+static int check_rows_read_are_valid(struct offline_reader *o)
 {
     const int code = o->table != NULL ? vxc_table_error(o->table, &o->err) : VXC_OK;
-    const int rv = vxc_state_view_check(o->view, code, &o->err);
+    const int rv = vxc_state_view_check_valid(o->view, code, &o->err);
 
     return rv != VXC_OK ? vxc_cli_fail_code(o->cli, rv, o->err.text) : 0;
 }
@@ -258,7 +258,7 @@ static int show_rows(struct offline_reader *o, uint64_t left)
     vxc_out_begin(&o->cli->out, columns);
     while (rv == 0 && left > 0 && !ferror(o->cli->out.file)) {
         vxc_fsm_query(o->fsm, &query, &result);
-        rv = check_reads(o);
+        rv = check_rows_read_are_valid(o);
         if (rv == 0 && result.code != VXC_OK) {
             rv = vxc_cli_fail_code(o->cli, result.code, result.text);
         }
@@ -326,8 +326,8 @@ static int fail_entry(struct offline_reader *o, uint64_t index, int code, const 
 }
 
 /* Appends the command as a JSON object, with the name of its namespace if the state is open. */
-static int describe(struct offline_reader *o, const struct vxc_command *command,
-                    struct vxc_buffer *out)
+static int describe_command(struct offline_reader *o, const struct vxc_command *command,
+                            struct vxc_buffer *out)
 {
     struct vxc_slice name;
     int rv = vxc_command_describe(command, out);
@@ -362,8 +362,8 @@ static int show_commands(struct offline_reader *o, const struct vxc_log_entry *e
         vxc_buffer_clear(&described);
         rv = vxc_entry_next(&rest, &bytes);
         rv = rv != VXC_OK ? rv : vxc_command_decode(bytes, &command);
-        rv = rv != VXC_OK ? rv : describe(o, &command, &described);
-        status = check_reads(o);
+        rv = rv != VXC_OK ? rv : describe_command(o, &command, &described);
+        status = check_rows_read_are_valid(o);
         if (rv == VXC_OK && status == 0 &&
             !(o->only_writes && (vxc_op_info(command.op)->traits & VXC_TRAIT_INTERNAL) != 0)) {
             show_line(o, entry, "command", &head, i, vxc_buffer_slice(&described));
@@ -455,7 +455,7 @@ static int list_writes(struct offline_reader *o, const char *source, uint64_t af
     return rv;
 }
 
-int vxc_offline_check(struct vxc_cli *cli, const char *data)
+int vxc_offline_check_data_directory(struct vxc_cli *cli, const char *data)
 {
     return locate_directories(&(struct offline_reader){.cli = cli}, data);
 }
@@ -483,7 +483,7 @@ int vxc_run_dump_offline(struct vxc_cli *cli, struct vxc_dump_filter *filter)
     }
     o->cli = cli;
     o->filter = filter;
-    rv = vxc_cli_count(cli, VXC_OPTION_LIMIT, 0, UINT64_MAX, UINT64_MAX, &left);
+    rv = vxc_cli_parse_count(cli, VXC_OPTION_LIMIT, 0, UINT64_MAX, UINT64_MAX, &left);
     rv = rv != 0 ? rv : locate_directories(o, cli->value[VXC_OPTION_DATA]);
     if (rv == 0) {
         rv = vxc_cli_has(cli, VXC_OPTION_LOG) ? dump_log(o, left) : dump_state(o, left);

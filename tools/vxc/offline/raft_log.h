@@ -12,7 +12,7 @@ struct vxc_log_listing {
 };
 
 /* Fails unless `data` is a data directory. Returns 0, or an exit status after a message. */
-int vxc_offline_check(struct vxc_cli *cli, const char *data);
+int vxc_offline_check_data_directory(struct vxc_cli *cli, const char *data);
 
 /* Begin and end the output for the entries of one or more logs. */
 void vxc_offline_begin_entries(struct vxc_cli *cli);

@@ -108,13 +108,14 @@ int vxc_state_view_open(const char *data, struct vxc_inspection **view, struct v
     if (rv != 0) {
         return rv;
     }
-    const int lock_error = vxc_inspection_lock_error(opened);
+    const int lock_error = vxc_inspection_lock_file_errno(opened);
 
     if (lock_error != 0 && vxc_has_running_node(data)) {
         vxc_inspection_close(opened);
         return fail_locked(data, lock_error, err);
     }
-    (void)vxc_owner_inherit(path, NULL); /* LMDB may have created lock.mdb as root */
+    (void)vxc_chown_files_to_directory_owner(path,
+                                             NULL); /* LMDB may have created lock.mdb as root */
     install_crash_handlers(opened);
     *view = opened;
     return 0;
@@ -130,7 +131,7 @@ int vxc_state_view_open_store(const char *data, struct vxc_inspection *view,
     return vxc_store_open(path, &options, store, err);
 }
 
-int vxc_state_view_check(struct vxc_inspection *view, int rv, struct vxc_error *err)
+int vxc_state_view_check_valid(struct vxc_inspection *view, int rv, struct vxc_error *err)
 {
     return view == NULL || vxc_inspection_is_valid(view)
                ? rv

@@ -12,7 +12,8 @@ enum { CHOICES_MAX = 1000 };
 /* ---- completions ---- */
 
 /* Adds the text if it starts with `word`. */
-static void add_choice(struct vxc_choices *choices, const char *text, size_t size, const char *word)
+static void add_completion(struct vxc_completions *choices, const char *text, size_t size,
+                           const char *word)
 {
     char **list;
 
@@ -30,16 +31,16 @@ static void add_choice(struct vxc_choices *choices, const char *text, size_t siz
     list[choices->count] = NULL;
 }
 
-void vxc_choices_free(struct vxc_choices *choices)
+void vxc_completions_free(struct vxc_completions *choices)
 {
     for (size_t i = 0; i < choices->count; i++) {
         free(choices->list[i]);
     }
     free(choices->list);
-    *choices = (struct vxc_choices){.count = 0};
+    *choices = (struct vxc_completions){.count = 0};
 }
 
-static void add_files(struct vxc_choices *choices, const char *word, bool directories_only)
+static void add_files(struct vxc_completions *choices, const char *word, bool directories_only)
 {
     const char *slash = strrchr(word, '/');
     const int directory_size = slash == NULL ? 0 : (int)(slash - word) + 1;
@@ -56,7 +57,7 @@ static void add_files(struct vxc_choices *choices, const char *word, bool direct
                      is_directory ? "/" : "") < 0) {
             continue;
         }
-        add_choice(choices, path, strlen(path), word);
+        add_completion(choices, path, strlen(path), word);
         free(path);
     }
     (void)(stream != NULL ? closedir(stream) : 0); /* opened for reading */
@@ -64,7 +65,8 @@ static void add_files(struct vxc_choices *choices, const char *word, bool direct
 }
 
 /* Parses the output of `vxc completion words`: "WORD<TAB>HELP" or "<TAB>files". */
-static void add_lines(struct vxc_choices *choices, struct vxc_slice lines, const char *word)
+static void add_completions_from_output(struct vxc_completions *choices, struct vxc_slice lines,
+                                        const char *word)
 {
     const char *at = (const char *)lines.data, *end = at + lines.size;
 
@@ -73,7 +75,7 @@ static void add_lines(struct vxc_choices *choices, struct vxc_slice lines, const
         const size_t line = (size_t)((newline == NULL ? end : newline) - at);
         const char *tab = memchr(at, '\t', line);
         if (tab != at) {
-            add_choice(choices, at, tab == NULL ? line : (size_t)(tab - at), word);
+            add_completion(choices, at, tab == NULL ? line : (size_t)(tab - at), word);
         } else if (line > 2) {
             add_files(choices, word, strncmp(at, "\tfolders", line) == 0);
         }
@@ -81,8 +83,8 @@ static void add_lines(struct vxc_choices *choices, struct vxc_slice lines, const
     }
 }
 
-void vxc_choices_find(const struct vxc_words *words, struct vxc_worker *worker,
-                      const struct vxc_words *base_args, struct vxc_choices *choices)
+void vxc_completions_find(const struct vxc_words *words, struct vxc_worker *worker,
+                          const struct vxc_words *base_args, struct vxc_completions *choices)
 {
     static const char *const command[] = {"vxc", "completion", "words", "--"};
     const size_t finished = words->last_is_finished ? words->count : words->count - 1;
@@ -91,7 +93,7 @@ void vxc_choices_find(const struct vxc_words *words, struct vxc_worker *worker,
     struct vxc_buffer lines = {0};
     size_t count = 0;
 
-    *choices = (struct vxc_choices){.count = 0};
+    *choices = (struct vxc_completions){.count = 0};
     if (argv == NULL) {
         return;
     }
@@ -107,10 +109,10 @@ void vxc_choices_find(const struct vxc_words *words, struct vxc_worker *worker,
     argv[count++] = word;
     (void)vxc_worker_run_captured(worker, argv, count, &lines);
     if (lines.size > 0) {
-        add_lines(choices, vxc_buffer_slice(&lines), word);
+        add_completions_from_output(choices, vxc_buffer_slice(&lines), word);
     }
     if (finished == 0) {
-        add_choice(choices, "exit", 4, word);
+        add_completion(choices, "exit", 4, word);
     }
     vxc_buffer_free(&lines);
     free(argv);
@@ -118,7 +120,7 @@ void vxc_choices_find(const struct vxc_words *words, struct vxc_worker *worker,
 
 /* ---- hints ---- */
 
-static int option_of(const char *word)
+static int find_option_id(const char *word)
 {
     for (int id = 0; id < VXC_OPTIONS_COUNT; id++) {
         const struct vxc_option *o = &vxc_options[id];
@@ -145,9 +147,9 @@ static const char *skip_arguments(const char *arguments, size_t count)
     return arguments;
 }
 
-const char *vxc_hint_find(const struct vxc_words *words)
+const char *vxc_remaining_arguments_hint(const struct vxc_words *words)
 {
-    const struct vxc_family *family = NULL;
+    const struct vxc_command_family *family = NULL;
     const struct vxc_cli_command *command = NULL;
     size_t arguments = 0;
 
@@ -156,7 +158,7 @@ const char *vxc_hint_find(const struct vxc_words *words)
     }
     for (size_t i = 0; i < words->count; i++) {
         const char *word = words->list[i];
-        const int option = is_option(word) ? option_of(word) : -1;
+        const int option = is_option(word) ? find_option_id(word) : -1;
         if (option >= 0 && vxc_options[option].argument != NULL && ++i == words->count) {
             return vxc_options[option].argument;
         }

@@ -5,7 +5,7 @@
 #include "tools/vxc/shell/words.h"
 #include "tools/vxc/shell/worker.h"
 
-struct vxc_choices {
+struct vxc_completions {
     char **list; /* ends with NULL; owned */
     size_t count;
 };
@@ -13,11 +13,11 @@ struct vxc_choices {
 /* Finds the completions of the last word, or of a new word if the last is finished. The worker runs
  * `vxc completion`; file names are added here. `base_args` are the words that precede every
  * command. */
-void vxc_choices_find(const struct vxc_words *words, struct vxc_worker *worker,
-                      const struct vxc_words *base_args, struct vxc_choices *choices);
-void vxc_choices_free(struct vxc_choices *choices);
+void vxc_completions_find(const struct vxc_words *words, struct vxc_worker *worker,
+                          const struct vxc_words *base_args, struct vxc_completions *choices);
+void vxc_completions_free(struct vxc_completions *choices);
 
 /* Returns the arguments that remain to be typed, such as "KEY VALUE"; "" if unknown. */
-const char *vxc_hint_find(const struct vxc_words *words);
+const char *vxc_remaining_arguments_hint(const struct vxc_words *words);
 
 #endif

@@ -16,7 +16,7 @@
 #include <unistd.h>
 #include <wchar.h>
 
-struct vxc_line {
+struct vxc_line_editor {
     EditLine *edit;
     History *history;
     FILE *in, *out;
@@ -32,9 +32,9 @@ struct vxc_line {
     struct vxc_buffer text;
 };
 
-static struct vxc_line *line_of(EditLine *edit)
+static struct vxc_line_editor *line_editor_of(EditLine *edit)
 {
-    struct vxc_line *line = NULL;
+    struct vxc_line_editor *line = NULL;
     (void)el_get(edit, EL_CLIENTDATA, &line);
     return line;
 }
@@ -72,7 +72,7 @@ static bool split_before_cursor(EditLine *edit, struct vxc_words *words)
 
 /* ---- hints ---- */
 
-static size_t columns_used(const struct vxc_line *line, const LineInfo *info)
+static size_t columns_used(const struct vxc_line_editor *line, const LineInfo *info)
 {
     const struct vxc_slice typed = vxc_slice(info->buffer, (size_t)(info->lastchar - info->buffer));
     return vxc_text_width(vxc_slice_of_string(line->prompt)) + vxc_text_width(typed);
@@ -80,7 +80,7 @@ static size_t columns_used(const struct vxc_line *line, const LineInfo *info)
 
 /* Shows the remaining arguments in gray after the cursor. libedit is unaware of the hint, so it is
  * erased before the next key is handled. */
-static void draw_hint(struct vxc_line *line)
+static void draw_hint(struct vxc_line_editor *line)
 {
     const LineInfo *info = el_line(line->edit);
     const size_t terminal_width = (size_t)vxc_terminal_columns(stdout);
@@ -93,7 +93,7 @@ static void draw_hint(struct vxc_line *line)
         return;
     }
     const struct vxc_slice hint =
-        vxc_text_fit(vxc_slice_of_string(vxc_hint_find(&words)), columns_left);
+        vxc_text_fit(vxc_slice_of_string(vxc_remaining_arguments_hint(&words)), columns_left);
     if (hint.size > 0) {
         (void)snprintf(text, sizeof text, "\033[2m%.*s\033[0m\033[%zuD", (int)hint.size,
                        (const char *)hint.data, vxc_text_width(hint));
@@ -103,7 +103,7 @@ static void draw_hint(struct vxc_line *line)
     vxc_words_free(&words);
 }
 
-static void erase_hint(struct vxc_line *line)
+static void erase_hint(struct vxc_line_editor *line)
 {
     if (line->hint_shown) {
         write_text("\033[K");
@@ -132,7 +132,7 @@ static bool await_key(void)
 }
 
 /* Returns 1 for a byte, 0 at end of input, or -1 on a signal or an error. */
-static int read_byte(struct vxc_line *line, char *byte)
+static int read_byte(struct vxc_line_editor *line, char *byte)
 {
     while (!await_key()) {
         const int number = vxc_worker_take_signal();
@@ -149,7 +149,7 @@ static int read_byte(struct vxc_line *line, char *byte)
 
 static int on_key(EditLine *edit, wchar_t *key)
 {
-    struct vxc_line *line = line_of(edit);
+    struct vxc_line_editor *line = line_editor_of(edit);
     mbstate_t state = {0};
     char byte;
     int got;
@@ -173,7 +173,7 @@ static int on_key(EditLine *edit, wchar_t *key)
 
 /* ---- Tab ---- */
 
-static size_t common_prefix_size(const struct vxc_choices *choices)
+static size_t common_prefix_size(const struct vxc_completions *choices)
 {
     size_t size = strlen(choices->list[0]);
 
@@ -191,7 +191,7 @@ static size_t common_prefix_size(const struct vxc_choices *choices)
 }
 
 /* Prints the completions in columns below the line. */
-static void list_choices(const struct vxc_choices *choices)
+static void list_completions(const struct vxc_completions *choices)
 {
     enum { LINES_MAX = 20 };
     const size_t terminal_width = (size_t)vxc_terminal_columns(stdout);
@@ -247,9 +247,9 @@ static bool replace_word(EditLine *edit, size_t word_at, const char *text, size_
 
 static unsigned char on_tab(EditLine *edit, int key)
 {
-    struct vxc_line *line = line_of(edit);
+    struct vxc_line_editor *line = line_editor_of(edit);
     const LineInfo *info = el_line(edit);
-    struct vxc_choices choices;
+    struct vxc_completions choices;
     unsigned char result = CC_REFRESH_BEEP;
     struct vxc_words words;
 
@@ -259,20 +259,20 @@ static unsigned char on_tab(EditLine *edit, int key)
     }
     const size_t word_at =
         words.last_is_finished ? (size_t)(info->cursor - info->buffer) : words.last_offset;
-    vxc_choices_find(&words, line->worker, line->base_args, &choices);
+    vxc_completions_find(&words, line->worker, line->base_args, &choices);
     if (choices.count > 0) {
         const size_t size = common_prefix_size(&choices);
         /* No space after a directory, so that the path can continue. */
         const bool is_complete = choices.count == 1 && choices.list[0][size - (size > 0)] != '/';
         if (choices.count > 1 &&
             size == (words.last_is_finished ? 0 : strlen(words.list[words.count - 1]))) {
-            list_choices(&choices);
+            list_completions(&choices);
             result = CC_REDISPLAY;
         } else if (replace_word(edit, word_at, choices.list[0], size, is_complete)) {
             result = CC_REFRESH;
         }
     }
-    vxc_choices_free(&choices);
+    vxc_completions_free(&choices);
     vxc_words_free(&words);
     return result;
 }
@@ -281,13 +281,13 @@ static unsigned char on_tab(EditLine *edit, int key)
 
 static void add_to_memory_history(void *data, const char *text)
 {
-    struct vxc_line *line = data;
+    struct vxc_line_editor *line = data;
     HistEvent event;
 
     (void)history(line->history, &event, H_ENTER, text);
 }
 
-void vxc_line_add_history(struct vxc_line *line, const char *text)
+void vxc_line_editor_add_history(struct vxc_line_editor *line, const char *text)
 {
     add_to_memory_history(line, text);
     vxc_history_add(line->history_fd, text);
@@ -299,7 +299,7 @@ static char *on_prompt(EditLine *edit)
 {
     static char prompt[128];
 
-    (void)snprintf(prompt, sizeof prompt, "%s", line_of(edit)->prompt);
+    (void)snprintf(prompt, sizeof prompt, "%s", line_editor_of(edit)->prompt);
     return prompt;
 }
 
@@ -308,7 +308,7 @@ static void on_resize(int number)
     (void)number; /* only interrupts await_key() */
 }
 
-static void open_history(struct vxc_line *line)
+static void open_history(struct vxc_line_editor *line)
 {
     HistEvent event;
     int error;
@@ -321,17 +321,17 @@ static void open_history(struct vxc_line *line)
     }
 }
 
-struct vxc_line *vxc_line_new(const struct vxc_cli *cli, struct vxc_worker *worker,
-                              const struct vxc_words *base_args)
+struct vxc_line_editor *vxc_line_editor_new(const struct vxc_cli *cli, struct vxc_worker *worker,
+                                            const struct vxc_words *base_args)
 {
     const struct sigaction resize = {.sa_handler = on_resize};
     const char *term = getenv("TERM");
-    struct vxc_line *line = calloc(1, sizeof *line);
+    struct vxc_line_editor *line = calloc(1, sizeof *line);
 
     if (line == NULL) {
         return NULL;
     }
-    *line = (struct vxc_line){
+    *line = (struct vxc_line_editor){
         .cli = cli, .worker = worker, .base_args = base_args, .prompt = "", .history_fd = -1};
     line->hints_enabled = cli->out.color && term != NULL && strcmp(term, "dumb") != 0;
     /* Separate streams for the editor, which moves the cursor; stdout is for the output of
@@ -344,7 +344,7 @@ struct vxc_line *vxc_line_new(const struct vxc_cli *cli, struct vxc_worker *work
         line->edit = el_init("vxc", line->in, line->out, line->out);
     }
     if (line->edit == NULL) {
-        vxc_line_free(line);
+        vxc_line_editor_free(line);
         return NULL;
     }
     open_history(line);
@@ -362,7 +362,8 @@ struct vxc_line *vxc_line_new(const struct vxc_cli *cli, struct vxc_worker *work
     return line;
 }
 
-enum vxc_line_result vxc_line_read(struct vxc_line *line, const char *prompt, const char **text)
+enum vxc_line_result vxc_line_editor_read(struct vxc_line_editor *line, const char *prompt,
+                                          const char **text)
 {
     const char *typed;
     int count = 0;
@@ -394,7 +395,7 @@ enum vxc_line_result vxc_line_read(struct vxc_line *line, const char *prompt, co
     return VXC_LINE_ENTERED;
 }
 
-void vxc_line_free(struct vxc_line *line)
+void vxc_line_editor_free(struct vxc_line_editor *line)
 {
     if (line->edit != NULL) {
         el_end(line->edit); /* restores the terminal */

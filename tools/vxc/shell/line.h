@@ -8,7 +8,7 @@
 #include "tools/vxc/shell/words.h"
 #include "tools/vxc/shell/worker.h"
 
-struct vxc_line;
+struct vxc_line_editor;
 
 enum vxc_line_result {
     VXC_LINE_ENTERED,
@@ -17,12 +17,13 @@ enum vxc_line_result {
 };
 
 /* Returns NULL if the terminal does not support editing. The arguments are borrowed. */
-struct vxc_line *vxc_line_new(const struct vxc_cli *cli, struct vxc_worker *worker,
-                              const struct vxc_words *base_args);
+struct vxc_line_editor *vxc_line_editor_new(const struct vxc_cli *cli, struct vxc_worker *worker,
+                                            const struct vxc_words *base_args);
 /* *text has no newline, and is valid until the next call. */
-enum vxc_line_result vxc_line_read(struct vxc_line *line, const char *prompt, const char **text);
+enum vxc_line_result vxc_line_editor_read(struct vxc_line_editor *line, const char *prompt,
+                                          const char **text);
 /* Adds a command to the history, in memory and in the file. */
-void vxc_line_add_history(struct vxc_line *line, const char *text);
-void vxc_line_free(struct vxc_line *line);
+void vxc_line_editor_add_history(struct vxc_line_editor *line, const char *text);
+void vxc_line_editor_free(struct vxc_line_editor *line);
 
 #endif

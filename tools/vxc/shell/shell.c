@@ -12,8 +12,8 @@
 struct shell {
     struct vxc_cli *cli;
     struct vxc_worker worker;
-    struct vxc_words base_args; /* "vxc" and the options that precede every command */
-    struct vxc_line *line;      /* NULL when running a script */
+    struct vxc_words base_args;   /* "vxc" and the options that precede every command */
+    struct vxc_line_editor *line; /* NULL when running a script */
     FILE *script;
     const char *script_name;
     unsigned long line_number;
@@ -174,8 +174,9 @@ static enum vxc_line_result read_command(struct shell *sh, struct vxc_buffer *co
     while (*split_result == VXC_WORDS_INCOMPLETE) {
         const bool continues = command->size > 0;
         const enum vxc_line_result rv =
-            sh->line != NULL ? vxc_line_read(sh->line, prompt_of(sh, continues, prompt), &text)
-                             : read_script(sh, command->size, &text);
+            sh->line != NULL
+                ? vxc_line_editor_read(sh->line, prompt_of(sh, continues, prompt), &text)
+                : read_script(sh, command->size, &text);
         vxc_words_free(words);
         if (rv != VXC_LINE_ENTERED && (rv == VXC_LINE_CANCELED || !continues || sh->should_exit)) {
             return rv;
@@ -206,7 +207,7 @@ static bool run_next_command(struct shell *sh)
     const enum vxc_line_result rv = read_command(sh, &command, &words, &split_result);
 
     if (rv == VXC_LINE_ENTERED && command.size > 1 && sh->line != NULL) {
-        vxc_line_add_history(sh->line, (const char *)command.data);
+        vxc_line_editor_add_history(sh->line, (const char *)command.data);
     }
     if (rv == VXC_LINE_CANCELED) {
         sh->status = VXC_EXIT_SIGNAL + SIGINT;
@@ -306,7 +307,7 @@ static int init_shell(struct shell *sh)
     sh->worker.is_interactive = is_interactive;
     sh->worker.inherited_count = sh->cli->given_count;
     if (is_interactive && isatty(STDOUT_FILENO) == 1) {
-        sh->line = vxc_line_new(sh->cli, &sh->worker, &sh->base_args);
+        sh->line = vxc_line_editor_new(sh->cli, &sh->worker, &sh->base_args);
     }
     return 0;
 }
@@ -321,7 +322,7 @@ static int run(struct vxc_cli *cli)
         vxc_worker_deinit(&sh.worker);
     }
     if (sh.line != NULL) {
-        vxc_line_free(sh.line);
+        vxc_line_editor_free(sh.line);
     }
     if (sh.script != NULL && sh.script != stdin) {
         (void)fclose(sh.script); /* opened for reading */

@@ -16,13 +16,13 @@
 #include <unistd.h>
 
 /* The header of a command for the worker. The NUL-terminated words follow. */
-struct request {
+struct worker_request {
     uint32_t size; /* bytes of the words */
     uint32_t count;
     bool captured;
 };
 
-struct response {
+struct worker_response {
     int status;
     bool worker_exits; /* the worker exits; a new one runs the next command */
 };
@@ -74,7 +74,7 @@ static void replace_stdin(bool starts_program)
     }
 }
 
-static bool starts_program(char **words, size_t count)
+static bool is_lock_run_command(char **words, size_t count)
 {
     for (size_t i = 0; i + 1 < count; i++) {
         if (strcmp(words[i], "lock") == 0 && strcmp(words[i + 1], "run") == 0) {
@@ -106,7 +106,7 @@ static int run_captured(struct vxc_client_cache *cache, int capture, int argc, c
 }
 
 static int run_request(const struct vxc_worker *worker, struct vxc_client_cache *cache,
-                       const struct request *request, char *words)
+                       const struct worker_request *request, char *words)
 {
     char **argv = calloc((size_t)request->count + 1, sizeof *argv);
     int status;
@@ -120,7 +120,7 @@ static int run_request(const struct vxc_worker *worker, struct vxc_client_cache 
         words += strlen(words) + 1;
     }
     if (!worker->takes_input) {
-        replace_stdin(starts_program(argv, request->count));
+        replace_stdin(is_lock_run_command(argv, request->count));
     }
     status = request->captured ? run_captured(cache, worker->capture_fd, (int)request->count, argv)
                                : vxc_cli_run(cache, (int)request->count, argv);
@@ -135,8 +135,8 @@ static void worker_loop(const struct vxc_worker *worker, int fd)
 {
     struct vxc_client_cache cache = {.is_interactive = worker->is_interactive,
                                      .inherited_count = worker->inherited_count};
-    struct request request;
-    struct response response = {.worker_exits = false};
+    struct worker_request request;
+    struct worker_response response = {.worker_exits = false};
 
     while (!response.worker_exits) {
         vxc_client_cache_wait(&cache, fd);
@@ -270,7 +270,7 @@ void vxc_worker_deinit(struct vxc_worker *worker)
  * terminates as it would outside the shell; Ctrl-C reaches it from the terminal. */
 static int await_response(struct vxc_worker *worker)
 {
-    struct response response;
+    struct worker_response response;
     siginfo_t end = {.si_pid = 0};
     int forwarded = 0;
 
@@ -300,7 +300,7 @@ static int await_response(struct vxc_worker *worker)
 static bool send_request(const struct vxc_worker *worker, const char *const *words, size_t count,
                          bool captured)
 {
-    struct request request = {.count = (uint32_t)count, .captured = captured};
+    struct worker_request request = {.count = (uint32_t)count, .captured = captured};
     struct vxc_buffer all = {0};
     bool sent;
 

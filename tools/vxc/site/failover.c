@@ -20,7 +20,7 @@ struct failover {
 /* ---- finding a node of the site ---- */
 
 /* A node cannot coordinate if it was never added to the cluster, or while it repairs its state. */
-static bool is_in_site(const struct vxc_status_poll_row *row, const void *name)
+static bool can_coordinate_for_site(const struct vxc_status_poll_row *row, const void *name)
 {
     const struct vxc_status *status = row->parsed;
 
@@ -69,10 +69,10 @@ static int connect_to_site(struct failover *f)
     struct vxc_cli *cli = f->cli;
     struct vxc_status_poll status_poll;
     struct vxc_status_poll_row *row = status_poll.rows;
-    int rv = vxc_site_poll_nodes(cli, &status_poll, is_in_site, f->target);
+    int rv = vxc_site_poll_nodes(cli, &status_poll, can_coordinate_for_site, f->target);
 
     while (row < status_poll.rows + status_poll.count &&
-           (row->client == NULL || !is_in_site(row, f->target))) {
+           (row->client == NULL || !can_coordinate_for_site(row, f->target))) {
         row++;
     }
     if (rv == 0 && row == status_poll.rows + status_poll.count) {
@@ -133,7 +133,7 @@ static void print_report(const struct failover *f, FILE *file, bool is_plan)
     (void)fflush(file); /* errors are reported by vxc_out_finish() */
 }
 
-static void put_optional(struct vxc_out *out, int64_t ms)
+static void put_ms_or_null(struct vxc_out *out, int64_t ms)
 {
     if (ms < 0) {
         vxc_out_null(out);
@@ -159,8 +159,8 @@ static void show_result(const struct failover *f, bool is_plan)
     vxc_out_u64(out, r->index);
     vxc_out_u64(out, r->term);
     vxc_out_u64(out, r->unix_ms);
-    put_optional(out, r->lag_ms);
-    put_optional(out, r->silent_ms);
+    put_ms_or_null(out, r->lag_ms);
+    put_ms_or_null(out, r->silent_ms);
     vxc_out_u64(out, r->voters);
     vxc_out_u64(out, r->removed);
     vxc_out_end_row(out);
@@ -241,7 +241,7 @@ static int fail_over(struct failover *f)
     struct vxc_cli *cli = f->cli;
     int rv = vxc_cli_has(cli, VXC_OPTION_YES) ? 0 : confirm(f);
 
-    rv = rv != 0 ? rv : vxc_cli_signals(cli, 0, &f->call.signals);
+    rv = rv != 0 ? rv : vxc_cli_open_signal_fd(cli, 0, &f->call.signals);
     rv = rv != 0 ? rv : send_request(f, false);
     if (rv == 0) {
         show_result(f, false);

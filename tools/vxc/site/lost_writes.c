@@ -8,15 +8,16 @@
 
 #include <inttypes.h>
 
-struct saved_logs {
+struct saved_log_totals {
     unsigned count; /* directories listed */
     int status;     /* exit status, after all are listed */
 };
 
 /* Finds the last entry that the failover kept; term 0 = unknown. */
-static int find_start(struct vxc_cli *cli, const char *data, uint64_t *index, uint64_t *term)
+static int find_last_kept_entry(struct vxc_cli *cli, const char *data, uint64_t *index,
+                                uint64_t *term)
 {
-    struct vxc_fence fence;
+    struct vxc_failover_removal fence;
     struct vxc_error err;
     const int code = vxc_fence_read(data, &fence, &err);
 
@@ -34,8 +35,8 @@ static int find_start(struct vxc_cli *cli, const char *data, uint64_t *index, ui
                    : vxc_cli_fail(cli, vxc_cli_exit_status(cli, code), "%s\n  %s", err.text,
                                   remedy);
     }
-    const int rv =
-        vxc_cli_count(cli, VXC_OPTION_AFTER, 0, INT64_MAX, code == VXC_OK ? fence.index : 0, index);
+    const int rv = vxc_cli_parse_count(cli, VXC_OPTION_AFTER, 0, INT64_MAX,
+                                       code == VXC_OK ? fence.index : 0, index);
     if (rv == 0 && code == VXC_OK) {
         vxc_cli_print_message(cli, "site %s started epoch %" PRIu64 " after index %" PRIu64,
                               fence.site, fence.epoch, fence.index);
@@ -84,8 +85,9 @@ static int summarize_log(struct vxc_cli *cli, uint64_t index, uint64_t term,
     return 0;
 }
 
-static void summarize_saved(struct vxc_cli *cli, const char *path, uint64_t index,
-                            const struct vxc_log_listing *log, struct saved_logs *saved_logs)
+static void summarize_saved_log(struct vxc_cli *cli, const char *path, uint64_t index,
+                                const struct vxc_log_listing *log,
+                                struct saved_log_totals *saved_logs)
 {
     (void)fflush(cli->out.file); /* the summary follows the list */
     vxc_cli_print_message(
@@ -105,7 +107,8 @@ static void summarize_saved(struct vxc_cli *cli, const char *path, uint64_t inde
 }
 
 /* Lists the discarded entries that a surviving member saved. Returns 0 or an exit status. */
-static int list_saved(struct vxc_cli *cli, const char *data, struct saved_logs *saved_logs)
+static int list_saved_lost_writes(struct vxc_cli *cli, const char *data,
+                                  struct saved_log_totals *saved_logs)
 {
     struct vxc_lost_writes found = {0};
     struct vxc_log_listing log;
@@ -113,9 +116,9 @@ static int list_saved(struct vxc_cli *cli, const char *data, struct saved_logs *
     char path[1200];
     uint64_t after;
     int code = VXC_OK;
-    int rv = vxc_cli_count(cli, VXC_OPTION_AFTER, 0, INT64_MAX, 0, &after);
+    int rv = vxc_cli_parse_count(cli, VXC_OPTION_AFTER, 0, INT64_MAX, 0, &after);
 
-    while (rv == 0 && (code = vxc_lost_writes_find(data, &found, &err)) == VXC_OK) {
+    while (rv == 0 && (code = vxc_lost_writes_find_next(data, &found, &err)) == VXC_OK) {
         const uint64_t index = vxc_max_u64(after, found.after);
 
         if (found.last <= after) {
@@ -125,7 +128,7 @@ static int list_saved(struct vxc_cli *cli, const char *data, struct saved_logs *
         rv = vxc_offline_list_writes(cli, data, path, index, &log);
         if (rv == 0) {
             saved_logs->count++;
-            summarize_saved(cli, path, index, &log, saved_logs);
+            summarize_saved_log(cli, path, index, &log, saved_logs);
         }
     }
     return rv != 0 || code == VXC_ENOTFOUND ? rv : vxc_cli_fail_code(cli, code, err.text);
@@ -135,9 +138,9 @@ int vxc_run_site_lost_writes(struct vxc_cli *cli)
 {
     const char *data = cli->value[VXC_OPTION_DATA];
     struct vxc_log_listing log;
-    struct vxc_fence fence;
+    struct vxc_failover_removal fence;
     struct vxc_error err;
-    struct saved_logs saved_logs = {0};
+    struct saved_log_totals saved_logs = {0};
     uint64_t index = 0, term = 0;
 
     if (data == NULL) {
@@ -145,18 +148,18 @@ int vxc_run_site_lost_writes(struct vxc_cli *cli)
                             "specify the data directory of a node of the previous site with "
                             "--data DIR");
     }
-    int rv = vxc_offline_check(cli, data);
+    int rv = vxc_offline_check_data_directory(cli, data);
     if (rv != 0) {
         return rv;
     }
     vxc_offline_begin_entries(cli);
-    rv = list_saved(cli, data, &saved_logs);
+    rv = list_saved_lost_writes(cli, data, &saved_logs);
     /* A node that has saved its discarded entries has joined the new epoch, so its own log holds no
      * lost writes, unless a later failover removed (fenced) the node. */
     const bool lists_log =
         saved_logs.count == 0 || vxc_fence_read(data, &fence, &err) != VXC_ENOTFOUND;
     if (lists_log) {
-        rv = rv != 0 ? rv : find_start(cli, data, &index, &term);
+        rv = rv != 0 ? rv : find_last_kept_entry(cli, data, &index, &term);
         rv = rv != 0 ? rv : vxc_offline_list_writes(cli, data, data, index, &log);
     }
     vxc_offline_end_entries(cli, rv);

@@ -56,7 +56,7 @@ int vxc_site_poll_nodes(struct vxc_cli *cli, struct vxc_status_poll *status_poll
     const uint64_t timeout_ms =
         vxc_cli_has(cli, VXC_OPTION_TIMEOUT) ? cli->timeout_ms : VXC_STATUS_POLL_MS;
     struct vxc_diagnosis diagnosis;
-    int rv = vxc_cli_client(cli); /* validates the endpoints and credentials */
+    int rv = vxc_cli_ensure_client(cli); /* validates the endpoints and credentials */
 
     *status_poll = (struct vxc_status_poll){.count = 0};
     rv = rv != 0 ? rv : vxc_poll_once_discover(cli, timeout_ms, status_poll, is_done, data);
@@ -91,7 +91,8 @@ static void on_reply(void *data, const struct vxc_reply *reply)
     call->failover.site = vxc_bytes(NULL, 0); /* it points into the reply */
 }
 
-static void await(struct vxc_cli *cli, int64_t timeout_ms, struct vxc_site_call *call)
+static void wait_for_io_or_signal(struct vxc_cli *cli, int64_t timeout_ms,
+                                  struct vxc_site_call *call)
 {
     struct signalfd_siginfo info;
 
@@ -110,7 +111,7 @@ void vxc_site_call(struct vxc_cli *cli, const struct vxc_request *request,
     (void)vxc_error_set(&call->err, call->is_pending ? VXC_ECANCELED : rv, "%s",
                         call->is_pending ? "interrupted" : vxc_strerror(rv));
     while (call->is_pending && call->signal_number == 0) {
-        await(cli, -1, call);
+        wait_for_io_or_signal(cli, -1, call);
     }
 }
 
@@ -120,7 +121,7 @@ void vxc_site_pause(struct vxc_cli *cli, uint64_t pause_ms, struct vxc_site_call
     const uint64_t until_ms = now_ms + pause_ms;
 
     for (; now_ms < until_ms && call->signal_number == 0; now_ms = vxc_clock_now_ms()) {
-        await(cli, (int64_t)(until_ms - now_ms), call);
+        wait_for_io_or_signal(cli, (int64_t)(until_ms - now_ms), call);
     }
 }
 

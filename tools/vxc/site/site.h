@@ -19,7 +19,7 @@ void vxc_site_print_error(const struct vxc_status_poll_row *row);
 
 /* The outcome of a request that a signal may interrupt. */
 struct vxc_site_call {
-    int signals;       /* from vxc_cli_signals() */
+    int signals;       /* from vxc_cli_open_signal_fd() */
     int signal_number; /* 0 = none has arrived */
     bool is_pending;
     struct vxc_error err; /* code 0 = success, VXC_ECANCELED = interrupted */

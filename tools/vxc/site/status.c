@@ -126,9 +126,9 @@ static void show_summary(struct vxc_cli *cli, const struct vxc_topology *t, cons
 
 /* ---- warnings ---- */
 
-static int warn(const struct vxc_diagnosis *d)
+static int print_site_warnings(const struct vxc_diagnosis *d)
 {
-    for (const struct vxc_observation *n = d->nodes; n < d->nodes + d->node_count; n++) {
+    for (const struct vxc_polled_node *n = d->nodes; n < d->nodes + d->node_count; n++) {
         if (n->status != NULL && n->status->predates_sites) {
             vxc_cli_warn("member %" PRIu64 " runs a release without sites (%s); switchover and "
                          "failover are refused until it is upgraded",
@@ -138,7 +138,7 @@ static int warn(const struct vxc_diagnosis *d)
     return vxc_findings_warn(d, "primary sites member_not_polled");
 }
 
-static int report(struct vxc_cli *cli, const struct vxc_status_poll *status_poll)
+static int show_site_status(struct vxc_cli *cli, const struct vxc_status_poll *status_poll)
 {
     struct vxc_diagnosis diagnosis;
     const struct vxc_topology *t = &diagnosis.topology;
@@ -160,7 +160,7 @@ static int report(struct vxc_cli *cli, const struct vxc_status_poll *status_poll
         show_summary(cli, t, last_failover);
     }
     (void)fflush(cli->out.file); /* the warnings follow the table */
-    return rv != 0 ? rv : warn(&diagnosis);
+    return rv != 0 ? rv : print_site_warnings(&diagnosis);
 }
 
 int vxc_run_site_status(struct vxc_cli *cli)
@@ -170,7 +170,7 @@ int vxc_run_site_status(struct vxc_cli *cli)
 
     /* The time spent waiting for unreachable nodes would otherwise count as lag. */
     rv = rv != 0 ? rv : vxc_poll_once_refresh(cli, &status_poll);
-    rv = rv != 0 ? rv : report(cli, &status_poll);
+    rv = rv != 0 ? rv : show_site_status(cli, &status_poll);
     vxc_status_poll_free(&status_poll);
     return rv;
 }

@@ -26,8 +26,8 @@ struct switchover {
 /* ---- before the first step ---- */
 
 /* Returns false if the site has enough members to replace all voters. */
-static bool describe_fewer_voters(const struct switchover *s, const struct vxc_site *site,
-                                  char *text, size_t size)
+static bool format_fewer_voters_warning(const struct switchover *s, const struct vxc_site *site,
+                                        char *text, size_t size)
 {
     (void)snprintf(text, size,
                    "site %s has %zu member%s, so the cluster goes from %zu voters to %zu, with a "
@@ -45,7 +45,7 @@ static int confirm(struct switchover *s, const struct vxc_site *site)
 
     if (vxc_cli_has(cli, VXC_OPTION_YES) ||
         !(is_spread ||
-          (describe_fewer_voters(s, site, risk, sizeof risk) && vxc_cli_can_prompt()))) {
+          (format_fewer_voters_warning(s, site, risk, sizeof risk) && vxc_cli_can_prompt()))) {
         return 0;
     }
     if (is_spread) {
@@ -64,7 +64,7 @@ static int confirm(struct switchover *s, const struct vxc_site *site)
     return vxc_cli_prompt(cli, question);
 }
 
-static int prepare(struct switchover *s)
+static int check_and_confirm_switchover(struct switchover *s)
 {
     struct vxc_cli *cli = s->cli;
     struct vxc_members members;
@@ -96,7 +96,7 @@ static int prepare(struct switchover *s)
     }
     const int status = confirm(s, site);
     if (status == 0) {
-        vxc_member_await_contact(cli, 0);
+        vxc_member_await_fresh_liveness(cli, 0);
     }
     return status;
 }
@@ -138,12 +138,12 @@ static void warn_of_fewer_voters(const struct switchover *s)
     const struct vxc_site *site = vxc_topology_find(&s->before, s->target);
     char text[256];
 
-    if (site != NULL && describe_fewer_voters(s, site, text, sizeof text)) {
+    if (site != NULL && format_fewer_voters_warning(s, site, text, sizeof text)) {
         vxc_cli_warn("%s", text);
     }
 }
 
-static void take_step(struct switchover *s, uint64_t timeout_ms)
+static void request_switchover_step(struct switchover *s, uint64_t timeout_ms)
 {
     struct vxc_request request = vxc_request(VXC_CALL_SITE_SWITCHOVER);
     const struct vxc_site_call *call = &s->call;
@@ -167,7 +167,7 @@ static void take_step(struct switchover *s, uint64_t timeout_ms)
 
 /* The timeout restarts only when fewer steps remain than ever before, so two switchovers in
  * opposite directions do not run forever. */
-static int take_steps(struct switchover *s)
+static int run_switchover_steps(struct switchover *s)
 {
     struct vxc_cli *cli = s->cli;
     struct vxc_site_call *call = &s->call;
@@ -175,7 +175,7 @@ static int take_steps(struct switchover *s)
     int64_t fewest = INT64_MAX;
 
     while (call->signal_number == 0) {
-        take_step(s, cli->timeout_ms);
+        request_switchover_step(s, cli->timeout_ms);
         const int code = call->err.code;
 
         if (code == VXC_OK && call->number == 0) {
@@ -249,11 +249,11 @@ int vxc_run_site_switchover(struct vxc_cli *cli)
 
     cli->data = &s;
     cli->on_notice = on_notice;
-    rv = rv != 0 ? rv : vxc_cli_client(cli);
-    rv = rv != 0 ? rv : prepare(&s);
-    rv = rv != 0 ? rv : vxc_cli_signals(cli, 0, &s.call.signals);
+    rv = rv != 0 ? rv : vxc_cli_ensure_client(cli);
+    rv = rv != 0 ? rv : check_and_confirm_switchover(&s);
+    rv = rv != 0 ? rv : vxc_cli_open_signal_fd(cli, 0, &s.call.signals);
     if (rv == 0) {
-        rv = take_steps(&s);
+        rv = run_switchover_steps(&s);
         if (rv == 0) {
             show_result(&s);
         } else {

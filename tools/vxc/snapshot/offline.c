@@ -67,7 +67,7 @@ static int fail_locked(struct vxc_offline_save *w)
 static int take_lock(struct vxc_offline_save *w)
 {
     w->lock_fd = openat(w->dir_fd, "lock", O_RDONLY | O_CLOEXEC);
-    for (int i = 0; w->lock_fd >= 0 && !vxc_share_directory_lock(w->lock_fd); i++) {
+    for (int i = 0; w->lock_fd >= 0 && !vxc_try_lock_directory_shared(w->lock_fd); i++) {
         if (i == LOCK_ATTEMPTS_MAX) {
             return fail_locked(w);
         }
@@ -121,7 +121,7 @@ int vxc_offline_save_read_identity(struct vxc_offline_save *w)
     return 0;
 }
 
-static int open_data(struct vxc_offline_save *w)
+static int open_data_directory(struct vxc_offline_save *w)
 {
     int rv;
 
@@ -138,7 +138,7 @@ static int open_data(struct vxc_offline_save *w)
     return 0;
 }
 
-static int lock_data(struct vxc_offline_save *w)
+static int lock_data_directory(struct vxc_offline_save *w)
 {
     int rv = take_lock(w);
 
@@ -156,11 +156,12 @@ static int lock_data(struct vxc_offline_save *w)
 
 /* ---- the state ---- */
 
-int vxc_offline_save_write_scratch(struct vxc_offline_save *w, struct vxc_disk_trickle *trickle,
-                                   uint64_t offset, struct vxc_slice bytes)
+int vxc_offline_save_write_scratch(struct vxc_offline_save *w,
+                                   struct vxc_disk_writeback_progress *trickle, uint64_t offset,
+                                   struct vxc_slice bytes)
 {
     if (vxc_disk_write(w->scratch.fd, offset, bytes.data, bytes.size) == 0 &&
-        vxc_disk_trickle(trickle, w->scratch.fd, offset + bytes.size) == 0) {
+        vxc_disk_trickle_writeback(trickle, w->scratch.fd, offset + bytes.size) == 0) {
         return 0;
     }
     return vxc_error_set(
@@ -171,7 +172,7 @@ int vxc_offline_save_write_scratch(struct vxc_offline_save *w, struct vxc_disk_t
 
 static int copy_bytes(struct vxc_offline_save *w, int from, uint64_t size)
 {
-    struct vxc_disk_trickle trickle = {0};
+    struct vxc_disk_writeback_progress trickle = {0};
     void *piece = vxc_malloc(COPY_SIZE);
     int rv = piece == NULL ? vxc_error_set(&w->err, VXC_ENOMEM, "out of memory") : 0;
 
@@ -206,10 +207,10 @@ static int copy_state(struct vxc_offline_save *w, int from)
 /* Returns false if log entries must be applied, or if the output is a stream: the directory stays
  * locked until the snapshot is written, and a stream's reader could stall. Opening through a
  * symbolic link keeps LMDB's lock file out of the directory. */
-static bool open_in_place(struct vxc_offline_save *w, int fd)
+static bool try_open_state_without_copy(struct vxc_offline_save *w, int fd)
 {
     const struct vxc_store_options options = {.read_only = true};
-    struct vxc_scratch link = {.fd = -1};
+    struct vxc_scratch_state_file link = {.fd = -1};
     char path[PATH_MAX], target[32];
 
     (void)snprintf(link.directory, sizeof link.directory, "%s/vxc-state.XXXXXX",
@@ -267,9 +268,9 @@ static int open_state(struct vxc_offline_save *w)
     int rv = fd < 0 ? fail_errno(w, "open", "state/data.mdb") : 0;
 
     if (rv == 0) {
-        rv = vxc_verify_descriptor(fd, "data.mdb", NULL, &report, &w->err);
+        rv = vxc_verify_file_in_child(fd, "data.mdb", NULL, &report, &w->err);
         rv = rv == 0 ? 0 : fall_back_to_log(w, rv);
-        rv = rv != 0 || open_in_place(w, fd) ? rv : copy_state(w, fd);
+        rv = rv != 0 || try_open_state_without_copy(w, fd) ? rv : copy_state(w, fd);
         (void)close(fd); /* read-only */
     }
     /* A node that was killed before its first commit has no state, and a complete log. */
@@ -283,7 +284,7 @@ static int open_state(struct vxc_offline_save *w)
                : vxc_scratch_open_store(&w->scratch, &options, &w->store, &w->err);
 }
 
-static int catch_up(struct vxc_offline_save *w)
+static int apply_log_to_state(struct vxc_offline_save *w)
 {
     static const uint8_t none[sizeof w->report.cluster_id];
     int rv = vxc_fsm_catch_up(w->store, w->log, NULL, &w->report, &w->err);
@@ -299,17 +300,17 @@ static int catch_up(struct vxc_offline_save *w)
     return 0;
 }
 
-static int read_directory(struct vxc_offline_save *w)
+static int build_state_from_directory(struct vxc_offline_save *w)
 {
-    int rv = lock_data(w);
+    int rv = lock_data_directory(w);
 
     if (rv != 0) {
         return rv;
     }
     rv = vxc_offline_save_open_log(w, true);
-    if (w->log != NULL && vxc_log_trailing_corruption(w->log) != NULL) {
+    if (w->log != NULL && vxc_log_corruption_below_base(w->log) != NULL) {
         vxc_cli_print_message(w->cli, "ignoring the retained Raft log: %s",
-                              vxc_log_trailing_corruption(w->log));
+                              vxc_log_corruption_below_base(w->log));
     }
     if (rv == VXC_ECORRUPT) {
         vxc_cli_print_message(
@@ -317,7 +318,7 @@ static int read_directory(struct vxc_offline_save *w)
             w->data);
     }
     rv = rv != 0 ? rv : open_state(w);
-    rv = rv != 0 ? rv : catch_up(w);
+    rv = rv != 0 ? rv : apply_log_to_state(w);
     return w->is_in_place ? rv : release_lock(w, rv);
 }
 
@@ -358,7 +359,7 @@ static int write_snapshot(struct vxc_offline_save *w)
 
 bool vxc_offline_save_warn_fenced(const struct vxc_offline_save *w)
 {
-    struct vxc_fence fence;
+    struct vxc_failover_removal fence;
 
     if (vxc_fence_read(w->data, &fence, NULL) != VXC_OK) {
         return false;
@@ -370,7 +371,7 @@ bool vxc_offline_save_warn_fenced(const struct vxc_offline_save *w)
 }
 
 /* Reports writes that the snapshot may lack, or that may be uncommitted. */
-static void report_completeness(const struct vxc_offline_save *w)
+static void report_snapshot_caveats(const struct vxc_offline_save *w)
 {
     struct vxc_configuration members;
 
@@ -428,7 +429,7 @@ int vxc_offline_save_run(struct vxc_offline_save *w)
         vxc_snapshot_pipe_close(&w->pipe);
         return rv;
     }
-    rv = open_data(w);
+    rv = open_data_directory(w);
     rv = rv != 0 ? rv : w->build(w);
     rv = rv != 0 ? rv : write_snapshot(w);
     vxc_progress_end(&w->bar);
@@ -451,6 +452,6 @@ int vxc_run_snapshot_save_offline(struct vxc_cli *cli, enum vxc_snapshot_codec c
     return vxc_offline_save_run(&(struct vxc_offline_save){.cli = cli,
                                                            .output = cli->argv[0],
                                                            .compression = compression,
-                                                           .build = read_directory,
-                                                           .show = report_completeness});
+                                                           .build = build_state_from_directory,
+                                                           .show = report_snapshot_caveats});
 }

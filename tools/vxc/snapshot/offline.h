@@ -24,7 +24,7 @@ struct vxc_offline_save {
     int lock_fd;                                /* -1 if not locked */
     uint64_t node_id, incarnation, start_count; /* 0 = unknown */
     struct vxc_progress_bar bar;
-    struct vxc_scratch scratch;
+    struct vxc_scratch_state_file scratch;
     struct vxc_store *store;
     bool is_in_place;    /* the store is the data directory's own file, not a copy */
     struct vxc_log *log; /* NULL if there is no log */
@@ -41,8 +41,9 @@ int vxc_offline_save_run(struct vxc_offline_save *save);
 int vxc_offline_save_read_identity(struct vxc_offline_save *save);
 int vxc_offline_save_open_log(struct vxc_offline_save *save, bool may_omit_trailing);
 /* Writes the next bytes of the state to `scratch`. `trickle` must start zeroed. */
-int vxc_offline_save_write_scratch(struct vxc_offline_save *save, struct vxc_disk_trickle *trickle,
-                                   uint64_t offset, struct vxc_slice bytes);
+int vxc_offline_save_write_scratch(struct vxc_offline_save *save,
+                                   struct vxc_disk_writeback_progress *trickle, uint64_t offset,
+                                   struct vxc_slice bytes);
 
 /* Warns, and returns true, if a site failover has removed the node. */
 bool vxc_offline_save_warn_fenced(const struct vxc_offline_save *save);

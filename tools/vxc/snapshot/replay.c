@@ -39,7 +39,7 @@ static bool wants_json(const struct vxc_cli *cli)
 
 /* ---- arguments ---- */
 
-static int parse_before(struct vxc_cli *cli, const char *text, struct replay_job *replay_job)
+static int parse_before_option(struct vxc_cli *cli, const char *text, struct replay_job *replay_job)
 {
     const char *dot = strchrnul(text, '.');
     uint64_t index, position = 0;
@@ -64,7 +64,7 @@ static int parse_limit(struct vxc_cli *cli, struct replay_job *replay_job)
 
     if (before != NULL) {
         return until == NULL
-                   ? parse_before(cli, before, replay_job)
+                   ? parse_before_option(cli, before, replay_job)
                    : vxc_cli_fail(cli, VXC_EXIT_USAGE, "give --until or --before, not both");
     }
     if (until == NULL ||
@@ -102,15 +102,15 @@ static int check_arguments(struct vxc_cli *cli)
 static int open_backup(struct vxc_offline_save *s, struct replay_job *replay_job)
 {
     const struct vxc_store_options options = {.synchronous = true};
-    struct vxc_disk_trickle trickle = {0};
+    struct vxc_disk_writeback_progress trickle = {0};
     struct vxc_verify_report report;
     struct vxc_snapshot_reader reader;
     struct vxc_slice raw;
     int rv = vxc_scratch_open(&s->scratch, NULL, &s->err);
 
     rv = rv != 0 ? rv
-                 : vxc_snapshot_reader_open_input(replay_job->backup.path, &s->bar.hooks, &reader,
-                                                  &s->err);
+                 : vxc_snapshot_reader_open_file_or_pipe(replay_job->backup.path, &s->bar.hooks,
+                                                         &reader, &s->err);
     if (rv != 0) {
         return rv;
     }
@@ -123,13 +123,15 @@ static int open_backup(struct vxc_offline_save *s, struct replay_job *replay_job
                                                     reader.offset, reader.file_size, &s->err);
     }
     if (reader.end_code == VXC_ENOTFOUND) {
-        rv = vxc_verify_descriptor(s->scratch.fd, replay_job->backup.name, NULL, &report, &s->err);
+        rv = vxc_verify_file_in_child(s->scratch.fd, replay_job->backup.name, NULL, &report,
+                                      &s->err);
     }
     vxc_snapshot_reader_close(&reader);
     return rv != 0 ? rv : vxc_scratch_open_store(&s->scratch, &options, &s->store, &s->err);
 }
 
-static int describe_member(struct vxc_offline_save *s, struct vxc_fsm_catch_up_report *member)
+static int read_member_state_info(struct vxc_offline_save *s,
+                                  struct vxc_fsm_catch_up_report *member)
 {
     struct vxc_inspection *view = NULL;
     struct vxc_store *store = NULL;
@@ -138,7 +140,7 @@ static int describe_member(struct vxc_offline_save *s, struct vxc_fsm_catch_up_r
     rv = rv != 0 ? rv : vxc_inspection_verify(view, &s->err);
     rv = rv != 0 ? rv : vxc_state_view_open_store(s->data, view, &store, &s->err);
     rv = rv != 0 ? rv : vxc_fsm_catch_up(store, NULL, NULL, member, &s->err);
-    rv = vxc_state_view_check(view, rv, &s->err);
+    rv = vxc_state_view_check_valid(view, rv, &s->err);
     vxc_store_close(store);
     vxc_state_view_close(view);
     return rv == 0 ? 0 : vxc_error_prefix(&s->err, "cannot find the last committed entry");
@@ -146,7 +148,7 @@ static int describe_member(struct vxc_offline_save *s, struct vxc_fsm_catch_up_r
 
 /* ---- time ---- */
 
-static int read_clock(struct vxc_offline_save *s, struct replay_job *replay_job)
+static int read_wall_clock_offset(struct vxc_offline_save *s, struct replay_job *replay_job)
 {
     struct vxc_time_record record;
 
@@ -195,7 +197,7 @@ static bool is_canceled(void *bar)
     return vxc_progress_is_canceled(bar);
 }
 
-static int build(struct vxc_offline_save *s)
+static int build_replayed_state(struct vxc_offline_save *s)
 {
     struct replay_job *replay_job = s->context;
     struct vxc_replay *replay = &replay_job->replay;
@@ -208,9 +210,9 @@ static int build(struct vxc_offline_save *s)
     }
     rv = open_backup(s, replay_job);
     rv = rv != 0 ? rv : vxc_offline_save_read_identity(s);
-    rv = rv != 0 ? rv : describe_member(s, &replay->member);
+    rv = rv != 0 ? rv : read_member_state_info(s, &replay->member);
     rv = rv != 0 ? rv : vxc_offline_save_open_log(s, false);
-    rv = rv != 0 ? rv : read_clock(s, replay_job);
+    rv = rv != 0 ? rv : read_wall_clock_offset(s, replay_job);
     replay->store = s->store;
     replay->log = s->log;
     rv = rv != 0 ? rv : vxc_replay_prepare(replay, &s->err);
@@ -253,7 +255,7 @@ static void show_json(const struct vxc_offline_save *s, const struct replay_job 
     vxc_out_end(out);
 }
 
-static void show(const struct vxc_offline_save *s)
+static void show_replay_result(const struct vxc_offline_save *s)
 {
     const struct replay_job *replay_job = s->context;
     char time[VXC_TEXT_TIMESTAMP_SIZE];
@@ -278,13 +280,16 @@ int vxc_run_snapshot_replay(struct vxc_cli *cli)
 {
     struct replay_job replay_job = {.until = {.index = UINT64_MAX, .time_ms = UINT64_MAX},
                                     .until_unix_ms = INT64_MAX};
-    struct vxc_offline_save save = {
-        .cli = cli, .output = cli->argv[1], .build = build, .show = show, .context = &replay_job};
+    struct vxc_offline_save save = {.cli = cli,
+                                    .output = cli->argv[1],
+                                    .build = build_replayed_state,
+                                    .show = show_replay_result,
+                                    .context = &replay_job};
     int rv = check_arguments(cli);
 
     rv = rv != 0 ? rv : parse_limit(cli, &replay_job);
-    rv = rv != 0 ? rv : vxc_snapshot_compression(cli, &save.compression);
-    rv = rv != 0 ? rv : vxc_offline_check(cli, cli->value[VXC_OPTION_DATA]);
+    rv = rv != 0 ? rv : vxc_snapshot_parse_compression(cli, &save.compression);
+    rv = rv != 0 ? rv : vxc_offline_check_data_directory(cli, cli->value[VXC_OPTION_DATA]);
     rv = rv != 0 ? rv : vxc_snapshot_input(cli, cli->argv[0], &replay_job.backup);
     return rv != 0 ? rv : vxc_offline_save_run(&save);
 }

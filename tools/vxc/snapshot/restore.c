@@ -77,7 +77,7 @@ static void report_pinned_cluster_id(const struct restore *r,
 }
 
 /* Called for a snapshot with users. Ignores --quiet. */
-static void warn_of_credentials(void)
+static void warn_of_restored_credentials(void)
 {
     vxc_cli_warn(
         "a restore brings back the users, grants and tokens of the snapshot: tokens, users and "
@@ -87,15 +87,15 @@ static void warn_of_credentials(void)
 }
 
 /* Appends a vxcd command line with the options from which the configuration was read. */
-static int put_configured_start(const struct vxc_cli *cli, struct vxc_buffer *line)
+static int put_start_command_with_config(const struct vxc_cli *cli, struct vxc_buffer *line)
 {
     static const enum vxc_option_id ids[] = {VXC_OPTION_CONFIG, VXC_OPTION_DATA, VXC_OPTION_NODE_ID,
                                              VXC_OPTION_INITIAL_CLUSTER};
-    int rv = vxc_start_put_word(line, "vxcd");
+    int rv = vxc_cmdline_put_word(line, "vxcd");
 
     for (size_t i = 0; rv == 0 && i < sizeof ids / sizeof ids[0]; i++) {
         if (vxc_cli_has(cli, ids[i])) {
-            rv = vxc_start_put_option(line, vxc_options[ids[i]].name, cli->value[ids[i]]);
+            rv = vxc_cmdline_put_option(line, vxc_options[ids[i]].name, cli->value[ids[i]]);
         }
     }
     return rv != 0 ? rv : vxc_buffer_put_u8(line, 0);
@@ -110,9 +110,9 @@ static void print_next_steps(struct vxc_cli *cli, const struct vxc_restore_targe
     bool secret_is_new = false;
 
     if ((vxc_cli_has(cli, VXC_OPTION_CONFIG)
-             ? put_configured_start(cli, &line)
-             : vxc_start_line(&line, t->data, t->node_id, list, state->has_users,
-                              &secret_is_new)) == 0) {
+             ? put_start_command_with_config(cli, &line)
+             : vxc_cmdline_put_vxcd_start(&line, t->data, t->node_id, list, state->has_users,
+                                          &secret_is_new)) == 0) {
         if (secret_is_new) {
             vxc_cli_print_message(
                 cli, "the members need a shared secret; create it once "
@@ -225,7 +225,7 @@ static void show_plan(const struct restore *r, const struct vxc_snapshot_metadat
         report_pinned_cluster_id(r, cluster_id);
     }
     if (has_users) {
-        warn_of_credentials();
+        warn_of_restored_credentials();
     }
     vxc_cli_print_message(cli, "dry run: nothing was changed");
 }
@@ -252,7 +252,8 @@ static int fail(struct restore *r, int code)
 
 /* Running members do not need initial-cluster, so their configurations may lack it. Each member
  * restored without it would form its own single-node cluster. */
-static int check_members(const struct restore *r, const struct vxc_snapshot_metadata *info)
+static int check_initial_cluster_is_set(const struct restore *r,
+                                        const struct vxc_snapshot_metadata *info)
 {
     const struct vxc_restore_target *t = &r->target;
     struct vxc_configuration saved;
@@ -285,12 +286,12 @@ static int check_members(const struct restore *r, const struct vxc_snapshot_meta
 
 static int check_space(const char *data, uint64_t bytes, struct vxc_error *err)
 {
-    struct vxc_capacity disk = vxc_capacity_of(data);
+    struct vxc_capacity disk = vxc_capacity_of_file_system(data);
     char parent[PATH_MAX];
 
     if (disk.total == 0) { /* the directory does not exist yet */
         (void)snprintf(parent, sizeof parent, "%s", data);
-        disk = vxc_capacity_of(dirname(parent));
+        disk = vxc_capacity_of_file_system(dirname(parent));
     }
     if (disk.total == 0 || disk.free >= bytes) {
         return 0;
@@ -317,12 +318,12 @@ static int dry_run(struct restore *r)
     if (rv != 0) {
         return fail(r, rv);
     }
-    rv = check_members(r, &info);
+    rv = check_initial_cluster_is_set(r, &info);
     if (rv != 0) {
         return rv;
     }
     show_plan(r, &info, cluster_id, has_users);
-    rv = vxc_snapshot_check_target(r->target.data, &r->err);
+    rv = vxc_snapshot_check_output_directory(r->target.data, &r->err);
     rv = rv != 0 ? rv : check_space(r->target.data, info.raw_bytes, &r->err);
     return rv != 0 ? fail(r, rv) : 0;
 }
@@ -339,9 +340,9 @@ static int restore_from(struct restore *r, struct vxc_snapshot_reader *reader)
         return fail(r, rv);
     }
     if (state.has_users) {
-        warn_of_credentials();
+        warn_of_restored_credentials();
     }
-    if (t->owner_source != NULL && vxc_owner_set(t->data, t->user, t->group, &r->err) != 0) {
+    if (t->owner_source != NULL && vxc_chown_root_files(t->data, t->user, t->group, &r->err) != 0) {
         return vxc_cli_fail(r->cli, VXC_EXIT_REFUSED,
                             "%s; the restore is otherwise complete: run chown -R %s %s",
                             r->err.text, t->owner, t->data);
@@ -356,14 +357,14 @@ static int restore_from(struct restore *r, struct vxc_snapshot_reader *reader)
 static int restore(struct restore *r)
 {
     struct vxc_snapshot_reader reader;
-    int rv = vxc_snapshot_reader_open_input(r->input.path, &r->bar.hooks, &reader, &r->err);
+    int rv = vxc_snapshot_reader_open_file_or_pipe(r->input.path, &r->bar.hooks, &reader, &r->err);
 
     vxc_bar_clear(&r->bar.bar);
     if (rv != 0) {
         vxc_progress_end(&r->bar);
         return fail(r, rv);
     }
-    rv = check_members(r, &reader.info);
+    rv = check_initial_cluster_is_set(r, &reader.info);
     if (rv == 0) {
         rv = restore_from(r, &reader);
     } else {

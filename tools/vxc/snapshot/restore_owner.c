@@ -66,7 +66,8 @@ static int parse_owner(struct vxc_cli *cli, struct vxc_restore_target *t)
     return 0;
 }
 
-static bool infer_from_file(struct vxc_restore_target *t, const char *path, const char *source)
+static bool infer_owner_from_file(struct vxc_restore_target *t, const char *path,
+                                  const char *source)
 {
     struct stat status;
 
@@ -91,7 +92,7 @@ static bool is_within(const char *path, const char *directory)
     return strncmp(path, directory, size) == 0 && (path[size] == '\0' || path[size] == '/');
 }
 
-static bool infer_from_service(struct vxc_restore_target *t, const char *config)
+static bool infer_service_account_owner(struct vxc_restore_target *t, const char *config)
 {
     const struct passwd *user =
         is_within(t->data, SERVICE_DATA) || is_within(config, SERVICE_CONFIG)
@@ -113,12 +114,12 @@ static void infer_owner(struct vxc_restore_target *t, const char *config)
 
     (void)snprintf(key, sizeof key, "%s/tls.key", t->tls != NULL ? t->tls : "");
     (void)snprintf(parent, sizeof parent, "%s", t->data);
-    (void)(infer_from_file(t, t->data, "the owner of the directory") ||
-           infer_from_service(t, config) ||
-           infer_from_file(t, t->secret_file, "the owner of the secret file") ||
-           infer_from_file(t, t->tls != NULL ? key : NULL, "the owner of the TLS key") ||
-           infer_from_file(t, dirname(parent), "the owner of the parent directory") ||
-           infer_from_file(t, config, "the owner of the configuration file"));
+    (void)(infer_owner_from_file(t, t->data, "the owner of the directory") ||
+           infer_service_account_owner(t, config) ||
+           infer_owner_from_file(t, t->secret_file, "the owner of the secret file") ||
+           infer_owner_from_file(t, t->tls != NULL ? key : NULL, "the owner of the TLS key") ||
+           infer_owner_from_file(t, dirname(parent), "the owner of the parent directory") ||
+           infer_owner_from_file(t, config, "the owner of the configuration file"));
 }
 
 static void format_owner(struct vxc_restore_target *t)

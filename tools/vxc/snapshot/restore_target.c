@@ -48,7 +48,7 @@ static bool is_same_number(const char *a, const char *b)
 
 static bool is_same_list(const char *a, const char *b)
 {
-    struct vxc_cluster_spec left, right;
+    struct vxc_cluster_address_list left, right;
     struct vxc_error err = {0};
     uint32_t matches = 0;
 
@@ -91,7 +91,7 @@ static void ignore_problem(void *data, bool is_fatal, const char *text)
     (void)data, (void)is_fatal, (void)text; /* the second pass reports it */
 }
 
-static void check_value(void *data, const struct vxc_config_value *value)
+static void check_config_conflicts(void *data, const struct vxc_config_value *value)
 {
     struct config_reader *r = data;
 
@@ -152,7 +152,7 @@ static void store_value(void *data, const struct vxc_config_value *value)
                  {"discover", &t->discover},
                  {"tls", &t->tls}};
 
-    check_value(data, value);
+    check_config_conflicts(data, value);
     if (strcmp(value->name, "node-id") == 0) {
         t->node_id = value->number;
     }
@@ -187,12 +187,13 @@ static int read_configuration(struct vxc_cli *cli, struct vxc_restore_target *ta
                 "--config %s is a pipe: move %s into the configuration, or use a regular file",
                 path, words[3]);
         }
-        (void)vxc_config_view(3, argv,
-                              &(struct vxc_config_viewer){&r, check_value, ignore_problem});
+        (void)vxc_config_inspect(
+            3, argv,
+            &(struct vxc_config_inspect_callbacks){&r, check_config_conflicts, ignore_problem});
     }
     if (r.status == 0 &&
-        !vxc_config_view(argc, argv,
-                         &(struct vxc_config_viewer){&r, store_value, report_problem})) {
+        !vxc_config_inspect(
+            argc, argv, &(struct vxc_config_inspect_callbacks){&r, store_value, report_problem})) {
         return vxc_cli_fail(cli, VXC_EXIT_USAGE,
                             "vxcd would reject this configuration: correct it first");
     }
@@ -207,7 +208,7 @@ static int read_node_id(struct vxc_cli *cli, uint64_t *id)
     const char *text = getenv("VERTX_CLUSTER_NODE_ID");
 
     if (vxc_cli_has(cli, VXC_OPTION_NODE_ID)) {
-        return vxc_cli_count(cli, VXC_OPTION_NODE_ID, 1, UINT32_MAX, 1, id);
+        return vxc_cli_parse_count(cli, VXC_OPTION_NODE_ID, 1, UINT32_MAX, 1, id);
     }
     *id = 1;
     if (text != NULL && *text != '\0' &&

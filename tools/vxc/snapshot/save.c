@@ -28,7 +28,7 @@ struct save {
     const char *path; /* NULL when writing to a stream */
     struct vxc_atomic_file file;
     struct vxc_snapshot_pipe pipe;
-    struct vxc_download download;
+    struct vxc_snapshot_download download;
     struct vxc_buffer piece, record; /* reply values: of the last read, and of other requests */
     struct vxc_buffer *awaited;      /* the buffer for the request in flight, or NULL */
     uint64_t called_ms;              /* when the last request was sent */
@@ -67,8 +67,8 @@ static void on_reply(void *data, const struct vxc_reply *reply)
     s->awaited = NULL;
 }
 
-static int call(void *data, const struct vxc_request *request, struct vxc_bytes *value,
-                struct vxc_error *err)
+static int call_interruptibly(void *data, const struct vxc_request *request,
+                              struct vxc_bytes *value, struct vxc_error *err)
 {
     struct save *s = data;
     struct vxc_buffer *buffer =
@@ -95,7 +95,7 @@ static int call(void *data, const struct vxc_request *request, struct vxc_bytes 
     return rv;
 }
 
-static int on_pause(void *data, unsigned ms, struct vxc_error *err)
+static int sleep_and_show_progress(void *data, unsigned ms, struct vxc_error *err)
 {
     if (ms != 0) {
         (void)poll(NULL, 0, (int)ms); /* a signal may shorten it */
@@ -111,7 +111,7 @@ static bool on_full_pipe(void *data)
 
     s->code = vxc_clock_now_ms() - s->called_ms < KEEP_ALIVE_MS
                   ? show_progress(s, &s->err)
-                  : vxc_download_poll(&s->download, &s->err);
+                  : vxc_snapshot_download_poll_status(&s->download, &s->err);
     return s->code == 0;
 }
 
@@ -143,7 +143,7 @@ static int download(struct save *s, enum vxc_snapshot_codec compression)
             return rv;
         }
     }
-    return vxc_download_run(&s->download, compression, &s->err);
+    return vxc_snapshot_download_run(&s->download, compression, &s->err);
 }
 
 /* The node discards a snapshot when the connection closes, so the download then restarts. It fails
@@ -209,14 +209,16 @@ static int save(struct save *s, enum vxc_snapshot_codec compression)
     int rv;
 
     vxc_thread_lower_priority(); /* yield to a node on the same machine */
-    s->download =
-        (struct vxc_download){.data = s, .call = call, .put = write_piece, .pause = on_pause};
+    s->download = (struct vxc_snapshot_download){.data = s,
+                                                 .call = call_interruptibly,
+                                                 .put = write_piece,
+                                                 .pause = sleep_and_show_progress};
     s->code = download_with_restarts(s, compression);
     if (s->code == 0) {
         s->is_local_error = true;
-        s->code = s->path != NULL
-                      ? vxc_snapshot_publish(&s->file, s->download.sha256, &s->bar.hooks, &s->err)
-                      : vxc_snapshot_pipe_end(&s->pipe, &s->bar.hooks, &s->err);
+        s->code = s->path != NULL ? vxc_snapshot_verify_and_publish(&s->file, s->download.sha256,
+                                                                    &s->bar.hooks, &s->err)
+                                  : vxc_snapshot_pipe_end(&s->pipe, &s->bar.hooks, &s->err);
     }
     vxc_atomic_file_close(&s->file);
     vxc_progress_end(&s->bar);
@@ -240,7 +242,7 @@ int vxc_run_snapshot_save(struct vxc_cli *cli)
 {
     enum vxc_snapshot_codec compression;
     struct save s = {.cli = cli, .path = cli->argv[0], .file = {.fd = -1}};
-    int rv = vxc_snapshot_compression(cli, &compression);
+    int rv = vxc_snapshot_parse_compression(cli, &compression);
 
     if (rv != 0) {
         return rv;
@@ -250,7 +252,7 @@ int vxc_run_snapshot_save(struct vxc_cli *cli)
     }
     rv = vxc_snapshot_pipe_open(cli, s.path, &s.pipe);
     s.path = s.pipe.name != NULL ? NULL : s.path;
-    rv = rv != 0 ? rv : vxc_cli_client(cli);
+    rv = rv != 0 ? rv : vxc_cli_ensure_client(cli);
     rv = rv != 0 ? rv : vxc_progress_begin(cli, &s.bar);
     if (rv == 0) {
         rv = save(&s, compression);

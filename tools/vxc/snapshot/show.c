@@ -69,7 +69,7 @@ json_t *vxc_snapshot_describe(const struct vxc_snapshot_metadata *info, const ch
     return all;
 }
 
-int vxc_snapshot_add_format(struct vxc_store *store, json_t *all, struct vxc_error *err)
+int vxc_snapshot_add_state_format(struct vxc_store *store, json_t *all, struct vxc_error *err)
 {
     unsigned format = 0;
     const int rv = vxc_meta_read_format(store, &format, err);
@@ -164,15 +164,15 @@ int vxc_snapshot_show(struct vxc_cli *cli, json_t *all)
 
 enum { LARGEST_MAX = 10 };
 
-struct largest {
+struct largest_objects {
     enum vxc_database db;
     json_t *items[LARGEST_MAX]; /* largest first */
     size_t count;
     uint64_t objects[VXC_DB_COUNT];
 };
 
-static int resolve_nothing(void *data, enum vxc_database db, uint64_t object_id,
-                           struct vxc_slice *body)
+static int look_up_no_header(void *data, enum vxc_database db, uint64_t object_id,
+                             struct vxc_slice *body)
 {
     (void)data;
     (void)db;
@@ -183,13 +183,13 @@ static int resolve_nothing(void *data, enum vxc_database db, uint64_t object_id,
 
 json_t *vxc_snapshot_describe_header(enum vxc_database db, uint64_t id, struct vxc_slice body)
 {
-    const struct vxc_row_resolver resolver = {.object = resolve_nothing};
+    const struct vxc_row_resolver resolver = {.object = look_up_no_header};
     struct vxc_buffer line = {0};
     struct vxc_row_key key;
     json_t *header = NULL;
 
     vxc_row_key_begin(&key);
-    vxc_row_key_u64(&key, id);
+    vxc_row_key_append_u64(&key, id);
     if (vxc_row_describe(db, vxc_row_key_slice(&key), body, &resolver, &line) == VXC_OK) {
         header = json_loadb((const char *)line.data, line.size, JSON_ALLOW_NUL, NULL);
     }
@@ -219,9 +219,9 @@ static json_int_t bytes_of(const json_t *item)
     return json_integer_value(json_object_get(item, "bytes"));
 }
 
-static int note_object(void *data, uint64_t object_id, struct vxc_slice body)
+static int count_and_rank_object(void *data, uint64_t object_id, struct vxc_slice body)
 {
-    struct largest *l = data;
+    struct largest_objects *l = data;
     json_t *header = vxc_snapshot_describe_header(l->db, object_id, body);
     json_t *item = json_object();
     size_t at = l->count;
@@ -252,13 +252,13 @@ static int note_object(void *data, uint64_t object_id, struct vxc_slice body)
 int vxc_snapshot_find_largest(struct vxc_store *store, json_t *all, struct vxc_error *err)
 {
     static const enum vxc_database databases[] = {VXC_DB_MAPS, VXC_DB_SETS, VXC_DB_MULTIMAPS};
-    struct largest largest = {.count = 0};
+    struct largest_objects largest = {.count = 0};
     json_t *list = json_array();
     int rv = VXC_OK;
 
     for (size_t i = 0; rv == VXC_OK && i < 3; i++) {
         largest.db = databases[i];
-        rv = vxc_snapshot_each_object(store, largest.db, &largest, note_object, err);
+        rv = vxc_snapshot_each_object(store, largest.db, &largest, count_and_rank_object, err);
         (void)json_object_set_new(all, vxc_database_name(largest.db),
                                   json_integer((json_int_t)largest.objects[largest.db]));
     }
@@ -281,7 +281,7 @@ static const char *id_text(const json_t *id, char text[ID_TEXT_SIZE])
 
 int vxc_snapshot_read_namespaces(struct vxc_store *store, json_t *names, struct vxc_error *err)
 {
-    const struct vxc_row_resolver resolver = {.object = resolve_nothing};
+    const struct vxc_row_resolver resolver = {.object = look_up_no_header};
     const struct vxc_slice all = vxc_slice(NULL, 0);
     struct vxc_buffer line = {0};
     struct vxc_store_cursor *cursor;

@@ -37,7 +37,7 @@ int vxc_snapshot_fail(struct vxc_cli *cli, const struct vxc_progress_bar *bar, i
     return vxc_cli_fail(cli, status, "%s", err->text[0] != '\0' ? err->text : vxc_strerror(code));
 }
 
-int vxc_snapshot_compression(const struct vxc_cli *cli, enum vxc_snapshot_codec *compression)
+int vxc_snapshot_parse_compression(const struct vxc_cli *cli, enum vxc_snapshot_codec *compression)
 {
     const char *word = cli->value[VXC_OPTION_COMPRESSION];
 
@@ -99,7 +99,7 @@ static int run_inspect(struct vxc_cli *cli)
         return vxc_snapshot_fail(cli, &bar, rv, &err);
     }
     all = vxc_snapshot_describe(&view.info, input.name);
-    rv = vxc_snapshot_add_format(view.store, all, &err);
+    rv = vxc_snapshot_add_state_format(view.store, all, &err);
     rv = rv != VXC_OK ? rv : vxc_snapshot_find_largest(view.store, all, &err);
     rv = rv != VXC_OK ? rv
                       : resolve_namespaces(cli, view.store, json_object_get(all, "largest"), &err);
@@ -241,8 +241,8 @@ static int run_diff(struct vxc_cli *cli)
 
 /* ---- export ---- */
 
-int vxc_snapshot_open_view(struct vxc_cli *cli, const char *argument,
-                           struct vxc_snapshot_unpacked *view)
+int vxc_snapshot_unpack_argument(struct vxc_cli *cli, const char *argument,
+                                 struct vxc_snapshot_unpacked *view)
 {
     struct vxc_progress_bar bar;
     struct vxc_snapshot_input input;
@@ -259,12 +259,13 @@ int vxc_snapshot_open_view(struct vxc_cli *cli, const char *argument,
     return rv != VXC_OK ? vxc_snapshot_fail(cli, &bar, rv, &err) : 0;
 }
 
-static int resolve(void *data, enum vxc_database db, uint64_t object_id, struct vxc_slice *body)
+static int look_up_object_header(void *data, enum vxc_database db, uint64_t object_id,
+                                 struct vxc_slice *body)
 {
     struct vxc_row_key key;
 
     vxc_row_key_begin(&key);
-    vxc_row_key_u64(&key, object_id);
+    vxc_row_key_append_u64(&key, object_id);
     return vxc_store_get(data, db, vxc_row_key_slice(&key), body, NULL);
 }
 
@@ -272,7 +273,7 @@ static int export_database(struct vxc_cli *cli, struct vxc_store *store, enum vx
                            uint64_t *left, struct vxc_error *err)
 {
     struct vxc_buffer address = {0};
-    const struct vxc_row_resolver resolver = {store, resolve, &address};
+    const struct vxc_row_resolver resolver = {store, look_up_object_header, &address};
     const char *name = vxc_database_name(db);
     struct vxc_buffer line = {0};
     struct vxc_store_cursor *cursor;
@@ -307,9 +308,9 @@ static int run_export(struct vxc_cli *cli)
     struct vxc_snapshot_unpacked view;
     struct vxc_error err = {0};
     uint64_t left;
-    int rv = vxc_cli_count(cli, VXC_OPTION_LIMIT, 0, UINT64_MAX, UINT64_MAX, &left);
+    int rv = vxc_cli_parse_count(cli, VXC_OPTION_LIMIT, 0, UINT64_MAX, UINT64_MAX, &left);
 
-    rv = rv != 0 ? rv : vxc_snapshot_open_view(cli, cli->argv[0], &view);
+    rv = rv != 0 ? rv : vxc_snapshot_unpack_argument(cli, cli->argv[0], &view);
     if (rv != 0) {
         return rv;
     }

@@ -12,17 +12,18 @@ int vxc_snapshot_fail(struct vxc_cli *cli, const struct vxc_progress_bar *bar, i
                       const struct vxc_error *err);
 
 /* Parses --compression. Returns 0, or an exit status after a message. */
-int vxc_snapshot_compression(const struct vxc_cli *cli, enum vxc_snapshot_codec *compression);
+int vxc_snapshot_parse_compression(const struct vxc_cli *cli, enum vxc_snapshot_codec *compression);
 
 /* Unpacks and verifies the snapshot of this argument. Returns 0, or an exit status after a
  * message. */
-int vxc_snapshot_open_view(struct vxc_cli *cli, const char *argument,
-                           struct vxc_snapshot_unpacked *view);
+int vxc_snapshot_unpack_argument(struct vxc_cli *cli, const char *argument,
+                                 struct vxc_snapshot_unpacked *view);
 
 /* ---- the input argument (input.c) ---- */
 
 struct vxc_snapshot_input {
-    const char *path; /* for vxc_snapshot_reader_open_input(); a stream can be read only once */
+    const char
+        *path; /* for vxc_snapshot_reader_open_file_or_pipe(); a stream can be read only once */
     const char *name; /* for messages */
 };
 
@@ -34,7 +35,7 @@ int vxc_snapshot_input(struct vxc_cli *cli, const char *argument, struct vxc_sna
 /* Returns all metadata as one JSON object. */
 json_t *vxc_snapshot_describe(const struct vxc_snapshot_metadata *info, const char *path);
 /* Adds the state format and the oldest release that reads it. */
-int vxc_snapshot_add_format(struct vxc_store *store, json_t *all, struct vxc_error *err);
+int vxc_snapshot_add_state_format(struct vxc_store *store, json_t *all, struct vxc_error *err);
 /* Adds the object counts and the largest objects. */
 int vxc_snapshot_find_largest(struct vxc_store *store, json_t *all, struct vxc_error *err);
 /* Prints and releases `all`. Returns the exit status. */

@@ -21,7 +21,7 @@ void vxc_poll_once_diagnose(const struct vxc_status_poll *status_poll, struct vx
     for (size_t i = 0; i < status_poll->count; i++) {
         const struct vxc_status_poll_row *row = &status_poll->rows[i];
 
-        d->nodes[i] = (struct vxc_observation){.id = row->id,
+        d->nodes[i] = (struct vxc_polled_node){.id = row->id,
                                                .address = row->address,
                                                .status = row->parsed,
                                                .age_ms = now_ms - row->sampled_ms,
@@ -48,7 +48,7 @@ struct vxc_finding_text vxc_finding_text(const struct vxc_finding *f)
 
 const char *vxc_problem_text(const struct vxc_diagnosis *d, size_t node)
 {
-    return vxc_diagnosis_is_not_polled(d, &d->nodes[node]) &&
+    return vxc_diagnosis_only_poller_lost_member(d, &d->nodes[node]) &&
                    strcmp(d->problems[node], "no answer") == 0
                ? "unreachable from this host"
                : d->problems[node];

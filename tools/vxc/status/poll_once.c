@@ -8,7 +8,7 @@
 
 /* A node may have two addresses. The id that a node reports takes precedence over the member list,
  * and the address in the member list over an endpoint. */
-static void merge_aliases(struct vxc_status_poll *status_poll)
+static void merge_rows_of_same_node(struct vxc_status_poll *status_poll)
 {
     for (size_t i = 0; i < status_poll->count;) {
         struct vxc_status_poll_row *row = &status_poll->rows[i], *first = status_poll->rows;
@@ -17,7 +17,7 @@ static void merge_aliases(struct vxc_status_poll *status_poll)
             row->id = row->parsed->node_id;
         }
         while (first < row && (row->id == 0 || first->id != row->id ||
-                               vxc_statuses_are_split(first->parsed, row->parsed))) {
+                               vxc_statuses_show_split_brain(first->parsed, row->parsed))) {
             first++;
         }
         if (first == row) {
@@ -44,7 +44,7 @@ static void merge_aliases(struct vxc_status_poll *status_poll)
 #define CLIENT_NAME "vxc status"
 
 /* A member without a usable address is shown as unreachable. */
-static int request(struct vxc_status_poll *status_poll, struct vxc_status_poll_row *row)
+static int request_row_status(struct vxc_status_poll *status_poll, struct vxc_status_poll_row *row)
 {
     const int rv = vxc_status_poll_request(status_poll, row);
 
@@ -82,7 +82,7 @@ static int poll_once(struct vxc_cli *cli, struct vxc_status_poll *status_poll, u
     status_poll->timeout_ms = timeout_ms;
     vxc_status_poll_add_endpoints(status_poll);
     for (size_t i = 0; rv == VXC_OK && i < status_poll->count; i++) {
-        rv = request(status_poll, &status_poll->rows[i]);
+        rv = request_row_status(status_poll, &status_poll->rows[i]);
     }
     if (rv == VXC_OK) {
         await_all(status_poll);
@@ -93,7 +93,7 @@ static int poll_once(struct vxc_cli *cli, struct vxc_status_poll *status_poll, u
     return rv == VXC_OK ? 0 : vxc_cli_fail_code(cli, rv, "");
 }
 
-static void complete_voter_flags(struct vxc_status *status, const struct vxc_members *members)
+static void fill_missing_voter_flags(struct vxc_status *status, const struct vxc_members *members)
 {
     for (size_t i = 0; status != NULL && status->lacks_voter_flags && i < status->member_count;
          i++) {
@@ -119,7 +119,7 @@ int vxc_poll_once(struct vxc_cli *cli, const struct vxc_members *members,
     const int rv = poll_once(cli, status_poll, vxc_min_u64(cli->timeout_ms, VXC_STATUS_POLL_MS));
     for (size_t i = 0; i < status_poll->count; i++) {
         has_response = has_response || status_poll->rows[i].status != NULL;
-        complete_voter_flags(status_poll->rows[i].parsed, members);
+        fill_missing_voter_flags(status_poll->rows[i].parsed, members);
     }
     for (const struct vxc_status_poll_row *r = status_poll->rows;
          r < status_poll->rows + status_poll->count; r++) {
@@ -127,7 +127,7 @@ int vxc_poll_once(struct vxc_cli *cli, const struct vxc_members *members,
             vxc_cli_print_message(cli, "%s denies access: %s", r->address, r->err.text);
         }
     }
-    merge_aliases(status_poll);
+    merge_rows_of_same_node(status_poll);
     vxc_status_poll_sort(status_poll);
     return rv;
 }
@@ -174,7 +174,7 @@ static int add_member(struct vxc_status_poll *status_poll, const json_t *member)
         }
     }
     row = vxc_status_poll_add(status_poll, id, address);
-    return row == NULL ? VXC_OK : request(status_poll, row);
+    return row == NULL ? VXC_OK : request_row_status(status_poll, row);
 }
 
 static int add_members(struct vxc_status_poll *status_poll, struct vxc_status_poll_row *row)
@@ -183,7 +183,7 @@ static int add_members(struct vxc_status_poll *status_poll, struct vxc_status_po
     int rv = VXC_OK;
 
     if (json_array_size(members) > 0) {
-        vxc_status_poll_learn_cluster(status_poll, row);
+        vxc_status_poll_learn_cluster_id(status_poll, row);
     }
     for (size_t i = 0; rv == VXC_OK && i < json_array_size(members); i++) {
         rv = add_member(status_poll, json_array_get(members, i));
@@ -202,7 +202,7 @@ int vxc_poll_once_discover(struct vxc_cli *cli, uint64_t timeout_ms,
         .endpoints = cli->endpoints, .client_name = CLIENT_NAME, .timeout_ms = timeout_ms};
     vxc_status_poll_add_endpoints(status_poll);
     for (size_t i = 0; rv == VXC_OK && i < status_poll->count; i++) {
-        rv = request(status_poll, &status_poll->rows[i]);
+        rv = request_row_status(status_poll, &status_poll->rows[i]);
     }
     while (rv == VXC_OK && !done && vxc_status_poll_is_waiting(status_poll)) {
         wait_and_dispatch(status_poll);
@@ -216,12 +216,12 @@ int vxc_poll_once_discover(struct vxc_cli *cli, uint64_t timeout_ms,
             vxc_status_poll_disconnect(&status_poll->rows[i]);
         }
     }
-    merge_aliases(status_poll);
+    merge_rows_of_same_node(status_poll);
     vxc_status_poll_sort(status_poll);
     return rv == VXC_OK ? 0 : vxc_cli_fail_code(cli, rv, "");
 }
 
-static bool is_outdated(const struct vxc_status_poll_row *row, uint64_t now_ms)
+static bool is_older_than_round_trip(const struct vxc_status_poll_row *row, uint64_t now_ms)
 {
     return now_ms - row->responded_ms > row->responded_ms - row->requested_ms;
 }
@@ -233,8 +233,9 @@ int vxc_poll_once_refresh(struct vxc_cli *cli, struct vxc_status_poll *status_po
 
         for (struct vxc_status_poll_row *r = status_poll->rows;
              r < status_poll->rows + status_poll->count; r++) {
-            const bool is_due = r->status != NULL && (round == 0 || is_outdated(r, now_ms));
-            const int rv = is_due ? request(status_poll, r) : VXC_OK;
+            const bool is_due =
+                r->status != NULL && (round == 0 || is_older_than_round_trip(r, now_ms));
+            const int rv = is_due ? request_row_status(status_poll, r) : VXC_OK;
 
             if (rv != VXC_OK) {
                 return vxc_cli_fail_code(cli, rv, "");

@@ -41,7 +41,7 @@ static void show_age(struct vxc_cli *cli, const char *name, uint64_t last_ms, co
 }
 
 /* Prints a nested object, one field per line, such as "log.segments". */
-static void show_group(struct vxc_cli *cli, const char *group, json_t *fields)
+static void show_nested_fields(struct vxc_cli *cli, const char *group, json_t *fields)
 {
     const char *name;
     json_t *value;
@@ -97,9 +97,9 @@ static void put_number(struct vxc_cli *cli, const json_t *status, const char *na
 }
 
 /* The role of a node that has not responded, according to the others. */
-static const char *reported_role(const struct vxc_diagnosis *d, const struct vxc_observation *node)
+static const char *reported_role(const struct vxc_diagnosis *d, const struct vxc_polled_node *node)
 {
-    if (!vxc_diagnosis_is_not_polled(d, node) || d->is_direct) {
+    if (!vxc_diagnosis_only_poller_lost_member(d, node) || d->is_direct) {
         return "unreachable";
     }
     if (node->id == d->topology.primary_id) {
@@ -210,7 +210,7 @@ static void show_as_text(struct vxc_cli *cli, const struct vxc_status_poll *stat
         if (!table || !(json_is_object(value) || json_is_array(value))) {
             show_field(cli, name, value);
         } else if (json_is_object(value) && strcmp(name, "bounds") != 0) {
-            show_group(cli, name, value);
+            show_nested_fields(cli, name, value);
         }
     }
     vxc_out_end(&cli->out);
@@ -223,7 +223,7 @@ static void show_as_text(struct vxc_cli *cli, const struct vxc_status_poll *stat
 
 /* ---- comparing digests at a checkpoint ---- */
 
-struct checkpoint {
+struct digest_comparison {
     uint64_t index;
     int responses;
     bool reached;    /* every responding member has a digest at `index` or later */
@@ -245,7 +245,7 @@ static uint64_t digest_index(const json_t *status, uint64_t at_least, const char
     return *digest == NULL ? 0 : vxc_status_number(status, "digest_index");
 }
 
-static void compare_digests(const struct vxc_status_poll *status_poll, struct checkpoint *c)
+static void compare_digests(const struct vxc_status_poll *status_poll, struct digest_comparison *c)
 {
     const char *first = NULL, *digest;
     uint64_t first_index = 0;
@@ -269,19 +269,19 @@ static void compare_digests(const struct vxc_status_poll *status_poll, struct ch
 }
 
 /* Requests a checkpoint. Returns 0, or an exit status after a message. */
-static int request_checkpoint(struct vxc_cli *cli, struct checkpoint *c)
+static int request_checkpoint(struct vxc_cli *cli, struct digest_comparison *c)
 {
     const struct vxc_request request = vxc_request(VXC_CALL_CHECKPOINT);
     struct vxc_reply reply;
     const int rv = vxc_cli_call(cli, &request, &reply);
 
-    *c = (struct checkpoint){.index = rv == 0 ? reply.index : 0};
+    *c = (struct digest_comparison){.index = rv == 0 ? reply.index : 0};
     return rv;
 }
 
 /* Polls until the responding members' digests are comparable, or --timeout expires. */
 static int await_checkpoint(struct vxc_cli *cli, const struct vxc_members *members,
-                            struct vxc_status_poll *status_poll, struct checkpoint *c)
+                            struct vxc_status_poll *status_poll, struct digest_comparison *c)
 {
     const struct vxc_clock *clock = vxc_clock_system();
     const uint64_t deadline_ms = vxc_clock_ms(clock) + cli->timeout_ms;
@@ -302,7 +302,7 @@ static int await_checkpoint(struct vxc_cli *cli, const struct vxc_members *membe
 }
 
 static int report_checkpoint(struct vxc_cli *cli, const struct vxc_status_poll *status_poll,
-                             const struct checkpoint *c)
+                             const struct digest_comparison *c)
 {
     for (size_t i = 0; i < status_poll->count; i++) {
         if (status_poll->rows[i].status == NULL) {
@@ -338,7 +338,7 @@ static int report_checkpoint(struct vxc_cli *cli, const struct vxc_status_poll *
     return VXC_EXIT_DONE;
 }
 
-static json_t *checkpoint_json(const struct checkpoint *c)
+static json_t *checkpoint_json(const struct digest_comparison *c)
 {
     return json_pack("{s:I,s:b,s:b,s:i}", "index", (json_int_t)c->index, "reached", c->reached,
                      "digests_equal", c->reached && c->comparable && c->equal, "responses",
@@ -348,7 +348,7 @@ static json_t *checkpoint_json(const struct checkpoint *c)
 /* ---- the status command ---- */
 
 /* Retries until --timeout. */
-static int request_first_status(struct vxc_cli *cli, json_t **status)
+static int request_any_node_status(struct vxc_cli *cli, json_t **status)
 {
     const struct vxc_request request = vxc_request(VXC_CALL_STATUS);
     struct vxc_reply reply;
@@ -374,12 +374,12 @@ static int run_status(struct vxc_cli *cli)
     struct vxc_status_poll status_poll = {.count = 0};
     struct vxc_members members;
     struct vxc_diagnosis diagnosis;
-    struct checkpoint c = {.index = 0};
+    struct digest_comparison c = {.index = 0};
     json_t *status = NULL;
     int rv = checkpoint ? request_checkpoint(cli, &c) : 0;
 
     if (rv == 0) {
-        rv = request_first_status(cli, &status);
+        rv = request_any_node_status(cli, &status);
     }
     if (rv != 0) {
         return rv;
@@ -448,7 +448,7 @@ static int run_ping(struct vxc_cli *cli)
     struct vxc_server server;
     struct vxc_reply reply;
     uint64_t began_ns;
-    int rv = vxc_cli_client(cli);
+    int rv = vxc_cli_ensure_client(cli);
 
     if (rv != 0) {
         return rv;

@@ -77,7 +77,7 @@ static void put_backup(struct vxc_buffer *out, const struct vxc_diagnosis *d)
     int64_t newest_ms = 0;
     bool is_scheduled = false;
 
-    for (const struct vxc_observation *n = d->nodes; n < d->nodes + d->node_count; n++) {
+    for (const struct vxc_polled_node *n = d->nodes; n < d->nodes + d->node_count; n++) {
         if (n->status != NULL) {
             is_scheduled = is_scheduled || n->status->backup.every_ms > 0;
             if (n->status->backup.last_unix_ms > newest_ms) {

@@ -110,7 +110,7 @@ static int fail_unknown_member(struct vxc_entry_line *entry, const struct line_s
     while (schema->members[count] != NULL) {
         count++;
     }
-    suggestion = vxc_text_suggest(name, schema->members, count);
+    suggestion = vxc_text_suggest_spelling(name, schema->members, count);
     if (vxc_text_escape(&shown, vxc_text_fit(vxc_slice_of_string(name), 40)) == VXC_OK) {
         rv = fail_line(entry, "unknown field \"%.*s\"; %s%s", (int)shown.size,
                        shown.data == NULL ? "" : (const char *)shown.data,
@@ -179,7 +179,7 @@ bool vxc_entry_line_is_too_complex(struct vxc_slice prefix)
 }
 
 /* Finds and reads the member that names the object. */
-static int read_type(struct vxc_entry_line *entry, const char **type)
+static int read_object_type_and_name(struct vxc_entry_line *entry, const char **type)
 {
     for (int kind = 0; kind < VXC_ENTRY_OF_NAMESPACE; kind++) {
         for (size_t i = 0; i < 2; i++) {
@@ -255,7 +255,7 @@ int vxc_entry_line_read(enum vxc_entry_kind kind, struct vxc_slice line,
         return fail_line(entry, "expected a JSON object such as %s", schemas[kind].example);
     }
     if (kind == VXC_ENTRY_OF_NAMESPACE) {
-        const int rv = read_type(entry, &type);
+        const int rv = read_object_type_and_name(entry, &type);
 
         if (rv != VXC_OK || entry->is_object || entry->kind == VXC_ENTRY_OF_NAMESPACE) {
             return rv;
@@ -281,8 +281,8 @@ static int put_member(struct vxc_buffer *out, bool is_first, const char *name,
     return rv != VXC_OK ? rv : vxc_text_json_member(out, name, bytes);
 }
 
-static int put_key_or_value(struct vxc_buffer *out, const struct vxc_entry *e, bool is_first,
-                            const char *name, struct vxc_slice bytes)
+static int put_key_or_value(struct vxc_buffer *out, const struct vxc_entry_to_write *e,
+                            bool is_first, const char *name, struct vxc_slice bytes)
 {
     if (e->put_decoded == NULL || e->kind == VXC_ENTRY_OF_COUNTERS) {
         return put_member(out, is_first, name, bytes);
@@ -293,7 +293,7 @@ static int put_key_or_value(struct vxc_buffer *out, const struct vxc_entry *e, b
     return rv;
 }
 
-int vxc_entry_line_write(struct vxc_buffer *out, const struct vxc_entry *e)
+int vxc_entry_line_write(struct vxc_buffer *out, const struct vxc_entry_to_write *e)
 {
     const bool is_counter = e->kind == VXC_ENTRY_OF_COUNTERS;
     const bool names_object = e->in_namespace && !is_counter;

@@ -64,7 +64,7 @@ void vxc_entry_line_free(struct vxc_entry_line *entry);
 /* Whether the start of a line already exceeds VXC_ENTRY_LINE_PUNCTUATION_MAX. */
 bool vxc_entry_line_is_too_complex(struct vxc_slice prefix);
 
-struct vxc_entry {
+struct vxc_entry_to_write {
     enum vxc_entry_kind kind;
     bool in_namespace;
     struct vxc_slice name; /* of the map, set or multimap, in a namespace export */
@@ -77,7 +77,7 @@ struct vxc_entry {
 };
 
 /* Both functions append one line, with its newline. They return 0 or VXC_ENOMEM. */
-int vxc_entry_line_write(struct vxc_buffer *out, const struct vxc_entry *entry);
+int vxc_entry_line_write(struct vxc_buffer *out, const struct vxc_entry_to_write *entry);
 int vxc_entry_line_write_object(struct vxc_buffer *out, enum vxc_entry_kind kind,
                                 struct vxc_slice name);
 

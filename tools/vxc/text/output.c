@@ -136,7 +136,7 @@ static unsigned measure_columns(struct vxc_out *out, size_t widths[VXC_OUT_COLUM
 }
 
 /* The maximum width of the last column, which is limited only on a terminal. */
-static size_t last_width_max(const struct vxc_out *out, const size_t *widths, unsigned last)
+static size_t last_column_width_max(const struct vxc_out *out, const size_t *widths, unsigned last)
 {
     size_t taken = 0;
 
@@ -191,7 +191,7 @@ static void print_table(struct vxc_out *out)
         return;
     }
     const unsigned last = measure_columns(out, widths) - 1;
-    const size_t width_max = last_width_max(out, widths, last);
+    const size_t width_max = last_column_width_max(out, widths, last);
 
     for (unsigned row = 0; row <= out->table_rows; row++) { /* row 0 has the headings */
         format_row(out, &at, widths, last, row == 0 ? SIZE_MAX : width_max);

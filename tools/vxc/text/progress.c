@@ -96,7 +96,7 @@ int vxc_progress_begin(struct vxc_cli *cli, struct vxc_progress_bar *bar)
     vxc_bar_init(&bar->bar, cli);
     bar->hooks = (struct vxc_snapshot_progress){.data = bar, .on_progress = on_progress};
     (void)sigprocmask(SIG_BLOCK, NULL, &bar->mask_before);
-    return vxc_cli_signals(cli, 0, &bar->signal_fd);
+    return vxc_cli_open_signal_fd(cli, 0, &bar->signal_fd);
 }
 
 void vxc_progress_end(struct vxc_progress_bar *bar)

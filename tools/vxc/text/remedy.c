@@ -11,7 +11,7 @@
 
 enum { SNIFF_SIZE_MAX = 4096 }; /* bytes searched for signs of a known format */
 
-static bool set_remedy(struct vxc_remedy *remedy, const char *diagnosis, const char *command)
+static bool set_remedy(struct vxc_input_remedy *remedy, const char *diagnosis, const char *command)
 {
     remedy->diagnosis = diagnosis;
     (void)snprintf(remedy->command, sizeof remedy->command, "%s", command);
@@ -26,7 +26,7 @@ static bool head_contains(struct vxc_slice text, const char *word)
 
 /* ---- any text ---- */
 
-static bool detect_compression(struct vxc_slice text, struct vxc_remedy *remedy)
+static bool detect_compression(struct vxc_slice text, struct vxc_input_remedy *remedy)
 {
     static const struct {
         const char *magic;
@@ -54,7 +54,7 @@ static bool detect_compression(struct vxc_slice text, struct vxc_remedy *remedy)
     return false;
 }
 
-bool vxc_remedy_of_text(struct vxc_slice text, struct vxc_remedy *remedy)
+bool vxc_input_remedy_for_encoding(struct vxc_slice text, struct vxc_input_remedy *remedy)
 {
     if (detect_compression(text, remedy)) {
         return true;
@@ -90,14 +90,16 @@ static size_t count_of(struct vxc_slice line, char wanted)
 }
 
 /* Recognizes CSV, taking the most frequent separator in the first line. */
-static bool detect_csv(struct vxc_slice text, enum vxc_encoding encoding, struct vxc_remedy *remedy)
+static bool detect_csv(struct vxc_slice text, enum vxc_encoding encoding,
+                       struct vxc_input_remedy *remedy)
 {
     static const struct {
         char byte;
         const char *name;
     } separators[] = {{',', ","}, {';', ";"}, {'\t', "\\t"}, {'|', "|"}};
     const struct vxc_slice line = first_line(text);
-    const struct vxc_slice whole = vxc_slice(text.data, text.size - vxc_text_incomplete_size(text));
+    const struct vxc_slice whole =
+        vxc_slice(text.data, text.size - vxc_text_incomplete_suffix_size(text));
     const bool has_header =
         line.size > 4 &&
         strncasecmp((const char *)line.data + (line.data[0] == '"'), "key", 3) == 0;
@@ -130,8 +132,8 @@ static bool detect_csv(struct vxc_slice text, enum vxc_encoding encoding, struct
     return true;
 }
 
-bool vxc_remedy_of_lines(struct vxc_slice text, enum vxc_encoding encoding, bool pairs,
-                         struct vxc_remedy *remedy)
+bool vxc_input_remedy_for_format(struct vxc_slice text, enum vxc_encoding encoding, bool pairs,
+                                 struct vxc_input_remedy *remedy)
 {
     const struct vxc_slice line = first_line(text);
 
@@ -164,7 +166,8 @@ bool vxc_remedy_of_lines(struct vxc_slice text, enum vxc_encoding encoding, bool
         return set_remedy(remedy, "the input has CR line endings (classic Mac OS); convert them:",
                           "tr '\\r' '\\n'");
     }
-    return (pairs && detect_csv(text, encoding, remedy)) || vxc_remedy_of_text(line, remedy);
+    return (pairs && detect_csv(text, encoding, remedy)) ||
+           vxc_input_remedy_for_encoding(line, remedy);
 }
 
 /* ---- the command ---- */
@@ -174,8 +177,8 @@ static int put_text(struct vxc_buffer *out, const char *text)
     return vxc_buffer_append(out, text, strlen(text));
 }
 
-void vxc_remedy_print(const struct vxc_remedy *remedy, enum vxc_encoding encoding, const char *path,
-                      const struct vxc_cli *cli)
+void vxc_input_remedy_print(const struct vxc_input_remedy *remedy, enum vxc_encoding encoding,
+                            const char *path, const struct vxc_cli *cli)
 {
     /* jq reads only UTF-8; the CSV command specifies the encoding itself. */
     const bool converts = (encoding == VXC_ENCODING_UTF16LE || encoding == VXC_ENCODING_UTF16BE) &&
@@ -185,14 +188,14 @@ void vxc_remedy_print(const struct vxc_remedy *remedy, enum vxc_encoding encodin
 
     if (rv == VXC_OK && strcmp(path, "-") != 0) {
         rv = put_text(&line, " <");
-        rv = rv != VXC_OK ? rv : vxc_start_put_word(&line, path);
+        rv = rv != VXC_OK ? rv : vxc_cmdline_put_word(&line, path);
     }
     if (rv == VXC_OK && converts) {
         rv = put_text(&line, " | ");
         rv = rv != VXC_OK ? rv : put_text(&line, remedy->command);
     }
     rv = rv != VXC_OK ? rv : put_text(&line, " | ");
-    rv = rv != VXC_OK ? rv : vxc_start_put_own_command(&line, cli, "-");
+    rv = rv != VXC_OK ? rv : vxc_cmdline_put_current_command(&line, cli, "-");
     if (rv == VXC_OK) {
         (void)fprintf(stderr, "  %s\n  %s\n", remedy->diagnosis, (const char *)line.data);
     }

@@ -33,7 +33,7 @@ static int put_escaping_brackets(struct vxc_buffer *out, const char *word)
     return rv;
 }
 
-int vxc_start_put_word(struct vxc_buffer *out, const char *word)
+int vxc_cmdline_put_word(struct vxc_buffer *out, const char *word)
 {
     int rv;
 
@@ -47,7 +47,7 @@ int vxc_start_put_word(struct vxc_buffer *out, const char *word)
     return rv != 0 ? rv : put_text(out, "'");
 }
 
-int vxc_start_put_option(struct vxc_buffer *out, const char *name, const char *value)
+int vxc_cmdline_put_option(struct vxc_buffer *out, const char *name, const char *value)
 {
     int rv = 0;
 
@@ -57,7 +57,7 @@ int vxc_start_put_option(struct vxc_buffer *out, const char *name, const char *v
     }
     if (rv == 0 && value != NULL) {
         rv = put_text(out, " ");
-        rv = rv != 0 ? rv : vxc_start_put_word(out, value);
+        rv = rv != 0 ? rv : vxc_cmdline_put_word(out, value);
     }
     return rv;
 }
@@ -135,8 +135,8 @@ static struct listen_info listen_info_of(uint64_t id, const char *list)
     return info;
 }
 
-static int put_security(struct vxc_buffer *out, const struct listen_info *info, bool has_peers,
-                        bool require_auth, bool *secret_is_new)
+static int put_security_options(struct vxc_buffer *out, const struct listen_info *info,
+                                bool has_peers, bool require_auth, bool *secret_is_new)
 {
     const char *secret = getenv_nonempty("VERTX_CLUSTER_SECRET_FILE");
     const char *admin_name = getenv_nonempty("VERTX_CLUSTER_ADMIN_NAME");
@@ -145,21 +145,21 @@ static int put_security(struct vxc_buffer *out, const struct listen_info *info, 
     int rv = 0;
 
     if (tls != NULL) {
-        rv = vxc_start_put_option(out, "tls", tls);
+        rv = vxc_cmdline_put_option(out, "tls", tls);
     } else if (info->is_exposed) {
-        rv = vxc_start_put_option(out, "i-accept-plaintext-on", listen_host_of(&info->own));
+        rv = vxc_cmdline_put_option(out, "i-accept-plaintext-on", listen_host_of(&info->own));
     }
     if (secret == NULL && has_peers && is_protected) {
         secret = "secret";
         *secret_is_new = access(secret, F_OK) != 0;
     }
-    rv = rv != 0 || secret == NULL ? rv : vxc_start_put_option(out, "secret-file", secret);
-    rv = rv != 0 || admin_name == NULL ? rv : vxc_start_put_option(out, "admin-name", admin_name);
-    return rv != 0 || !require_auth ? rv : vxc_start_put_option(out, "require-auth", NULL);
+    rv = rv != 0 || secret == NULL ? rv : vxc_cmdline_put_option(out, "secret-file", secret);
+    rv = rv != 0 || admin_name == NULL ? rv : vxc_cmdline_put_option(out, "admin-name", admin_name);
+    return rv != 0 || !require_auth ? rv : vxc_cmdline_put_option(out, "require-auth", NULL);
 }
 
-int vxc_start_line(struct vxc_buffer *out, const char *data, uint64_t id, const char *list,
-                   bool require_auth, bool *secret_is_new)
+int vxc_cmdline_put_vxcd_start(struct vxc_buffer *out, const char *data, uint64_t id,
+                               const char *list, bool require_auth, bool *secret_is_new)
 {
     const struct listen_info info = listen_info_of(id, list);
     char number[24];
@@ -167,17 +167,18 @@ int vxc_start_line(struct vxc_buffer *out, const char *data, uint64_t id, const 
 
     *secret_is_new = false;
     (void)snprintf(number, sizeof number, "%" PRIu64, id);
-    rv = rv != 0 ? rv : vxc_start_put_option(out, "data", data);
-    rv = rv != 0 ? rv : vxc_start_put_option(out, "node-id", number);
+    rv = rv != 0 ? rv : vxc_cmdline_put_option(out, "data", data);
+    rv = rv != 0 ? rv : vxc_cmdline_put_option(out, "node-id", number);
     if (list != NULL) {
-        rv = rv != 0 ? rv : vxc_start_put_option(out, "host", listen_host_of(&info.own));
-        rv = rv != 0 ? rv : vxc_start_put_option(out, "port", info.own.port);
-        rv = rv != 0 ? rv : vxc_start_put_option(out, "initial-cluster", list);
+        rv = rv != 0 ? rv : vxc_cmdline_put_option(out, "host", listen_host_of(&info.own));
+        rv = rv != 0 ? rv : vxc_cmdline_put_option(out, "port", info.own.port);
+        rv = rv != 0 ? rv : vxc_cmdline_put_option(out, "initial-cluster", list);
     }
-    rv = rv != 0 ? rv
-                 : put_security(out, &info,
-                                list != NULL && (info.is_exposed || strchr(list, ',') != NULL),
-                                require_auth, secret_is_new);
+    rv = rv != 0
+             ? rv
+             : put_security_options(out, &info,
+                                    list != NULL && (info.is_exposed || strchr(list, ',') != NULL),
+                                    require_auth, secret_is_new);
     return rv != 0 ? rv : vxc_buffer_put_u8(out, 0);
 }
 
@@ -189,20 +190,21 @@ static int put_own_options(struct vxc_buffer *out, const struct vxc_cli *cli)
 
     for (int id = 0; rv == 0 && id < VXC_OPTIONS_COUNT; id++) {
         if (vxc_options[id].argument == NULL && cli->given[id]) {
-            rv = vxc_start_put_option(out, vxc_options[id].name, NULL);
+            rv = vxc_cmdline_put_option(out, vxc_options[id].name, NULL);
         }
     }
     for (int i = 0; rv == 0 && i < cli->given_count; i++) {
         const struct vxc_given_option *given = &cli->given_options[i];
 
         if (vxc_options[given->id].argument != NULL) {
-            rv = vxc_start_put_option(out, vxc_options[given->id].name, given->value);
+            rv = vxc_cmdline_put_option(out, vxc_options[given->id].name, given->value);
         }
     }
     return rv;
 }
 
-int vxc_start_put_own_command(struct vxc_buffer *out, const struct vxc_cli *cli, const char *input)
+int vxc_cmdline_put_current_command(struct vxc_buffer *out, const struct vxc_cli *cli,
+                                    const char *input)
 {
     const int kept = cli->argc - (input != NULL && cli->argc > 0);
     bool needs_separator = false; /* "--" is needed if an argument looks like an option */
@@ -211,18 +213,18 @@ int vxc_start_put_own_command(struct vxc_buffer *out, const struct vxc_cli *cli,
     for (int i = 0; i < kept; i++) {
         needs_separator = needs_separator || (cli->argv[i][0] == '-' && cli->argv[i][1] != '\0');
     }
-    rv = rv != 0 ? rv : vxc_start_put_option(out, NULL, cli->family->name);
+    rv = rv != 0 ? rv : vxc_cmdline_put_option(out, NULL, cli->family->name);
     if (rv == 0 && cli->command->name[0] != '\0') {
-        rv = vxc_start_put_option(out, NULL, cli->command->name);
+        rv = vxc_cmdline_put_option(out, NULL, cli->command->name);
     }
     if (rv == 0 && needs_separator) {
         rv = put_own_options(out, cli);
         rv = rv != 0 ? rv : put_text(out, " --");
     }
     for (int i = 0; rv == 0 && i < kept; i++) {
-        rv = vxc_start_put_option(out, NULL, cli->argv[i]);
+        rv = vxc_cmdline_put_option(out, NULL, cli->argv[i]);
     }
-    rv = rv != 0 ? rv : vxc_start_put_option(out, NULL, input);
+    rv = rv != 0 ? rv : vxc_cmdline_put_option(out, NULL, input);
     rv = rv != 0 || needs_separator ? rv : put_own_options(out, cli);
     return rv != 0 ? rv : vxc_buffer_put_u8(out, 0);
 }

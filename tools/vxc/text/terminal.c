@@ -64,7 +64,7 @@ static ssize_t on_write(void *cookie, const char *data, size_t size)
     vxc_terminal_erase_status();
     if (vxc_buffer_append(&all, s->held, s->held_size) == VXC_OK &&
         vxc_buffer_append(&all, data, size) == VXC_OK) {
-        const size_t left = vxc_text_incomplete_size(vxc_buffer_slice(&all));
+        const size_t left = vxc_text_incomplete_suffix_size(vxc_buffer_slice(&all));
         const size_t whole = all.size - left;
         if (vxc_text_escape_lines(&visible, vxc_slice(all.data, whole), s->escapes) == VXC_OK) {
             memcpy(s->held, all.data + whole, left);

@@ -44,8 +44,8 @@ static int put_escaped(struct vxc_buffer *out, const uint8_t *p, size_t size, ui
     return rv;
 }
 
-static bool is_plain(struct vxc_slice bytes, size_t at, uint32_t point, bool is_multiline,
-                     enum vxc_text_escapes escapes)
+static bool needs_no_escaping(struct vxc_slice bytes, size_t at, uint32_t point, bool is_multiline,
+                              enum vxc_text_escapes escapes)
 {
     if (point == '\\') {
         return escapes != VXC_TEXT_ESCAPES_ALL;
@@ -68,7 +68,7 @@ static int escape_text(struct vxc_buffer *out, struct vxc_slice bytes, bool is_m
     for (size_t at = 0; rv == VXC_OK && at < bytes.size;) {
         uint32_t point = 0;
         size_t size = vxc_utf8_decode(bytes.data + at, bytes.size - at, &point);
-        if (size != 0 && is_plain(bytes, at, point, is_multiline, escapes)) {
+        if (size != 0 && needs_no_escaping(bytes, at, point, is_multiline, escapes)) {
             at += size;
             continue;
         }
@@ -95,7 +95,7 @@ int vxc_text_escape_lines(struct vxc_buffer *out, struct vxc_slice bytes,
     return escape_text(out, bytes, true, escapes);
 }
 
-size_t vxc_text_incomplete_size(struct vxc_slice bytes)
+size_t vxc_text_incomplete_suffix_size(struct vxc_slice bytes)
 {
     if (bytes.size > 0 && bytes.data[bytes.size - 1] == '\r') {
         return 1;
@@ -246,7 +246,7 @@ int vxc_text_i64(const char *text, int64_t *number)
 
 /* ---- spelling suggestions ---- */
 
-const char *vxc_text_suggest(const char *word, const char *const *words, size_t count)
+const char *vxc_text_suggest_spelling(const char *word, const char *const *words, size_t count)
 {
     const size_t size = strlen(word);
     /* a suggestion's edit distance must be below this */

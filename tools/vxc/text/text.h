@@ -41,7 +41,7 @@ int vxc_text_escape_lines(struct vxc_buffer *out, struct vxc_slice bytes,
                           enum vxc_text_escapes escapes);
 
 /* Returns the number of trailing bytes that may start an incomplete character or CRLF. */
-size_t vxc_text_incomplete_size(struct vxc_slice bytes);
+size_t vxc_text_incomplete_suffix_size(struct vxc_slice bytes);
 
 /* The text's width in terminal columns, and its longest prefix that fits into `columns`. */
 size_t vxc_text_width(struct vxc_slice text);
@@ -64,6 +64,6 @@ int vxc_text_i64(const char *text, int64_t *number);
 int vxc_text_hex_decode(const char *text, uint8_t *out, size_t size);
 
 /* Returns the entry of `words` that `word` is most likely a typo of, or NULL. */
-const char *vxc_text_suggest(const char *word, const char *const *words, size_t count);
+const char *vxc_text_suggest_spelling(const char *word, const char *const *words, size_t count);
 
 #endif

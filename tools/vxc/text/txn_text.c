@@ -73,7 +73,7 @@ static int reject_unknown_fields(struct vxc_txn *t, struct element_ref at, const
         if (i == field_names->count) {
             return fail_with_suggestion(
                 t, at, name, "unknown field", name,
-                vxc_text_suggest(name, field_names->list, field_names->count));
+                vxc_text_suggest_spelling(name, field_names->list, field_names->count));
         }
     }
     return 0;
@@ -146,7 +146,7 @@ static const struct relation {
 
 #define RELATIONS_COUNT (sizeof relations / sizeof relations[0])
 
-static bool applies_to(const struct relation *relation, int target)
+static bool relation_applies_to(const struct relation *relation, int target)
 {
     return target == VXC_CALL_MAP_GET        ? relation->for_maps
            : target == VXC_CALL_SET_CONTAINS ? relation->for_sets
@@ -192,7 +192,8 @@ static int read_relations(struct vxc_txn *t, struct element_ref at, const json_t
     const size_t before = t->compares_count;
 
     for (size_t i = 0; i < RELATIONS_COUNT; i++) {
-        if (!applies_to(&relations[i], subject->target) || !has_field(object, relations[i].name)) {
+        if (!relation_applies_to(&relations[i], subject->target) ||
+            !has_field(object, relations[i].name)) {
             continue;
         }
         struct vxc_condition_on condition = *subject;
@@ -251,7 +252,7 @@ static int read_condition(struct vxc_txn *t, struct element_ref at, const json_t
         return fail_at(t, at, NULL, "missing field \"map\", \"set\", \"counter\" or", "lock");
     }
     for (size_t i = 0; i < RELATIONS_COUNT; i++) {
-        if (applies_to(&relations[i], subject.target)) {
+        if (relation_applies_to(&relations[i], subject.target)) {
             allow_field(&field_names, relations[i].name);
         }
     }
@@ -272,7 +273,7 @@ static int read_condition(struct vxc_txn *t, struct element_ref at, const json_t
 
 /* Looks up a command such as "map put"; NULL if transactions do not allow it. */
 static const struct vxc_cli_command *find_operation(const char *op,
-                                                    const struct vxc_family **family)
+                                                    const struct vxc_command_family **family)
 {
     char name[16];
     const size_t size = strcspn(op, " ");
@@ -296,7 +297,7 @@ static const struct vxc_cli_command *find_operation(const char *op,
 
 /* Gets the JSON member names for a command's argument: the plain one, and the base64 one (NULL for
  * numbers). */
-static void get_member_names(char field, const struct vxc_family *family, int operation,
+static void get_member_names(char field, const struct vxc_command_family *family, int operation,
                              const char *names[2])
 {
     static const char *const pairs[][2] = {
@@ -374,7 +375,7 @@ static int read_operation(struct vxc_txn *t, struct element_ref at, const json_t
                           struct vxc_request *call)
 {
     const json_t *op = json_object_get(object, "op");
-    const struct vxc_family *family;
+    const struct vxc_command_family *family;
     const struct vxc_cli_command *command;
     struct field_names field_names = {0};
     const char *names[2];
@@ -466,7 +467,7 @@ static int read_all(struct vxc_txn *t)
     json_object_foreach(t->root, name, member)
     {
         if (strcmp(name, "if") != 0 && strcmp(name, "then") != 0 && strcmp(name, "else") != 0) {
-            const char *suggestion = vxc_text_suggest(name, lists, 3);
+            const char *suggestion = vxc_text_suggest_spelling(name, lists, 3);
             return vxc_cli_fail(
                 t->cli, VXC_EXIT_USAGE,
                 "line %zu: unknown field \"%.40s\"; expected if, then or else%s%s%s",
@@ -501,14 +502,14 @@ static int fail_invalid_json(struct vxc_txn *t, const json_error_t *error, struc
                              const char *path)
 {
     struct vxc_buffer shown = {0};
-    struct vxc_remedy remedy;
+    struct vxc_input_remedy remedy;
     int status = VXC_EXIT_REFUSED;
 
     if (vxc_text_escape(&shown, vxc_slice_of_string(error->text)) == VXC_OK) {
         status = vxc_cli_fail(t->cli, VXC_EXIT_USAGE, "line %d: %.*s", error->line, (int)shown.size,
                               shown.data == NULL ? "" : (const char *)shown.data);
-        if (!t->cli->quiet && vxc_remedy_of_text(file, &remedy)) {
-            vxc_remedy_print(&remedy, VXC_ENCODING_UTF8, path, t->cli);
+        if (!t->cli->quiet && vxc_input_remedy_for_encoding(file, &remedy)) {
+            vxc_input_remedy_print(&remedy, VXC_ENCODING_UTF8, path, t->cli);
         }
     }
     vxc_buffer_free(&shown);

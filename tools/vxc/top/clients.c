@@ -30,7 +30,7 @@ void vxc_top_clients_add(struct vxc_buffer *clients, const struct vxc_buffer *re
                          const char *namespace_filter)
 {
     char host[VXC_SELF_HOST_SIZE];
-    const struct vxc_process self = vxc_self_describe(host);
+    const struct vxc_process self = vxc_describe_own_process(host);
     struct vxc_reader reader = vxc_reader(vxc_buffer_slice(records));
     struct vxc_message m;
 
@@ -67,14 +67,14 @@ static int by_process(const void *left, const void *right)
     return order != 0 ? order : vxc_slice_compare(a->namespace_name, b->namespace_name);
 }
 
-static uint64_t rank_of(const struct vxc_top_client *client, enum vxc_top_client_order order)
+static uint64_t sort_key_of(const struct vxc_top_client *client, enum vxc_top_client_order order)
 {
     return order == VXC_TOP_BY_REQUESTS ? client->info.requests_per_second
            : order == VXC_TOP_BY_BYTES  ? client->info.bytes_per_second
                                         : client->connections;
 }
 
-static int by_rank(const void *left, const void *right)
+static int by_sort_key(const void *left, const void *right)
 {
     const struct vxc_top_client *a = left, *b = right;
     const int order = descending(a->rank, b->rank);
@@ -82,7 +82,8 @@ static int by_rank(const void *left, const void *right)
     return order != 0 ? order : by_process(a, b);
 }
 
-static void merge(struct vxc_top_client *sum, const struct vxc_msg_connection_info *more)
+static void add_connection_to_client(struct vxc_top_client *sum,
+                                     const struct vxc_msg_connection_info *more)
 {
     sum->connections++;
     sum->info.requests += more->requests;
@@ -92,7 +93,7 @@ static void merge(struct vxc_top_client *sum, const struct vxc_msg_connection_in
     sum->info.bytes_per_second += more->bytes_per_second;
 }
 
-size_t vxc_top_clients_rank(struct vxc_buffer *clients, enum vxc_top_client_order order)
+size_t vxc_top_clients_merge_and_sort(struct vxc_buffer *clients, enum vxc_top_client_order order)
 {
     struct vxc_top_client *all = (void *)clients->data;
     const size_t count = clients->size / sizeof *all;
@@ -104,14 +105,14 @@ size_t vxc_top_clients_rank(struct vxc_buffer *clients, enum vxc_top_client_orde
     qsort(all, count, sizeof *all, by_process);
     for (size_t i = 1; i < count; i++) {
         if (by_process(&all[last], &all[i]) == 0) {
-            merge(&all[last], &all[i].info);
+            add_connection_to_client(&all[last], &all[i].info);
         } else {
             all[++last] = all[i];
         }
     }
     for (size_t i = 0; i <= last; i++) {
-        all[i].rank = rank_of(&all[i], order);
+        all[i].rank = sort_key_of(&all[i], order);
     }
-    qsort(all, last + 1, sizeof *all, by_rank);
+    qsort(all, last + 1, sizeof *all, by_sort_key);
     return last + 1;
 }

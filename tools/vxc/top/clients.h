@@ -30,6 +30,6 @@ void vxc_top_clients_store(struct vxc_buffer *records, const struct vxc_reply *r
 void vxc_top_clients_add(struct vxc_buffer *clients, const struct vxc_buffer *records,
                          const char *namespace_filter);
 /* Merges the connections of each process and sorts the result. Returns the number of clients. */
-size_t vxc_top_clients_rank(struct vxc_buffer *clients, enum vxc_top_client_order order);
+size_t vxc_top_clients_merge_and_sort(struct vxc_buffer *clients, enum vxc_top_client_order order);
 
 #endif

@@ -121,7 +121,7 @@ void vxc_top_table_cell(struct vxc_top_table *t, const char *format, ...)
 
 /* ---- drawing a table ---- */
 
-struct layout {
+struct table_layout {
     size_t widths[VXC_TOP_COLUMNS_MAX]; /* 0 = column omitted */
     size_t total_width;
 };
@@ -132,7 +132,7 @@ static const char *cell_of(const struct vxc_top_table *t, size_t row, size_t col
     return cell->data == NULL ? "" : (const char *)cell->data;
 }
 
-static void measure_columns(const struct vxc_top_table *t, struct layout *l)
+static void measure_columns(const struct vxc_top_table *t, struct table_layout *l)
 {
     l->total_width = 0;
     for (size_t c = 0; c < t->columns_count; c++) {
@@ -146,7 +146,7 @@ static void measure_columns(const struct vxc_top_table *t, struct layout *l)
 }
 
 /* Omits the least important column. Returns false if none may be omitted. */
-static bool drop_column(const struct vxc_top_table *t, struct layout *l)
+static bool drop_column(const struct vxc_top_table *t, struct table_layout *l)
 {
     size_t dropped = SIZE_MAX;
 
@@ -166,7 +166,7 @@ static bool drop_column(const struct vxc_top_table *t, struct layout *l)
 
 /* Fits the table into `width_max`: first narrows long text columns, down to a quarter of it, then
  * omits columns. */
-static void fit_columns(const struct vxc_top_table *t, struct layout *l, size_t width_max)
+static void fit_columns(const struct vxc_top_table *t, struct table_layout *l, size_t width_max)
 {
     for (size_t c = t->columns_count; c-- > 0 && l->total_width > width_max;) {
         const size_t excess = l->total_width - width_max;
@@ -208,7 +208,7 @@ static void put_cell(struct vxc_buffer *line, const char *text, size_t width, bo
 }
 
 /* Row SIZE_MAX is the heading. */
-static void draw_row(const struct vxc_top_table *t, const struct layout *l, size_t row,
+static void draw_row(const struct vxc_top_table *t, const struct table_layout *l, size_t row,
                      struct vxc_top_frame *frame)
 {
     struct vxc_buffer line = {0};
@@ -229,7 +229,7 @@ static void draw_row(const struct vxc_top_table *t, const struct layout *l, size
 
 void vxc_top_table_end(struct vxc_top_table *t, struct vxc_top_frame *frame)
 {
-    struct layout layout;
+    struct table_layout layout;
 
     measure_columns(t, &layout);
     fit_columns(t, &layout, frame->columns);

@@ -98,7 +98,7 @@ static json_t *member_json(const struct vxc_top_monitor *monitor,
     return object;
 }
 
-static json_t *locks_json(const struct vxc_top_page *page)
+static json_t *locks_json(const struct vxc_top_list_results *page)
 {
     json_t *list = json_array();
 
@@ -117,7 +117,7 @@ static json_t *locks_json(const struct vxc_top_page *page)
     return list;
 }
 
-static json_t *sessions_json(const struct vxc_top_page *page)
+static json_t *sessions_json(const struct vxc_top_list_results *page)
 {
     json_t *list = json_array();
 
@@ -164,7 +164,7 @@ static json_t *clients_json(const struct vxc_top_view *view)
 json_t *vxc_top_json(const struct vxc_top_view *view)
 {
     const struct vxc_status_poll_row *primary = vxc_top_primary(view->monitor);
-    const struct vxc_top_page *page = vxc_top_lists_page(view->lists);
+    const struct vxc_top_list_results *page = vxc_top_lists_results(view->lists);
     const json_t *status = primary == NULL ? NULL : primary->status;
     json_t *object = json_object(), *members = json_array();
 

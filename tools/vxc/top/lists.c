@@ -10,7 +10,7 @@
 
 enum { REQUEST_TIMEOUT_MS = 2000, PAGE_ROWS = 1000 };
 
-enum step {
+enum refresh_step {
     STEP_NONE,
     STEP_FIND_NAMESPACE, /* check that the namespace exists; connecting to it would create it */
     STEP_SESSIONS,       /* also shows whether any lock has waiters */
@@ -27,7 +27,7 @@ struct vxc_top_lists {
     struct vxc_client *client; /* switches to the filtered namespace once it is found */
     uint64_t response_count;
 
-    enum step step;
+    enum refresh_step step;
     enum vxc_top_session_order order;
     enum vxc_top_client_order client_order;
     bool has_lock_waiters;
@@ -35,7 +35,7 @@ struct vxc_top_lists {
     bool replied;
     int code;
     char error_text[160];
-    struct vxc_top_page next, shown;
+    struct vxc_top_list_results next, shown;
     struct vxc_buffer connections;
 };
 
@@ -88,7 +88,7 @@ static int compare_sessions(const struct vxc_top_session *a, const struct vxc_to
     return rv != 0 ? rv : (a->id > b->id) - (a->id < b->id);
 }
 
-static void insert_session(struct vxc_top_page *page, const struct vxc_top_session *s,
+static void insert_session(struct vxc_top_list_results *page, const struct vxc_top_session *s,
                            enum vxc_top_session_order order)
 {
     size_t at = page->sessions_count;
@@ -106,7 +106,7 @@ static void insert_session(struct vxc_top_page *page, const struct vxc_top_sessi
     page->sessions[at] = *s;
 }
 
-static void insert_lock(struct vxc_top_page *page, const struct vxc_top_lock *l)
+static void insert_lock(struct vxc_top_list_results *page, const struct vxc_top_lock *l)
 {
     size_t at = page->locks_count;
 
@@ -281,7 +281,7 @@ static void enter_namespace(struct vxc_top_lists *l)
                        : "the namespace does not exist, or this user has no permission for it");
 }
 
-static enum step next_step(struct vxc_top_lists *l)
+static enum refresh_step next_step(struct vxc_top_lists *l)
 {
     const bool is_tenant = (vxc_client_levels(l->client) & VXC_LEVEL_BIT(VXC_LEVEL_OPERATOR)) == 0;
 
@@ -390,7 +390,7 @@ uint64_t vxc_top_lists_response_count(const struct vxc_top_lists *l)
     return l->response_count;
 }
 
-const struct vxc_top_page *vxc_top_lists_page(const struct vxc_top_lists *l)
+const struct vxc_top_list_results *vxc_top_lists_results(const struct vxc_top_lists *l)
 {
     return &l->shown;
 }

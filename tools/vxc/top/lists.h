@@ -56,7 +56,7 @@ enum vxc_top_session_order {
 };
 
 /* The top rows of both lists, sorted. */
-struct vxc_top_page {
+struct vxc_top_list_results {
     struct vxc_top_session sessions[VXC_TOP_ROWS_MAX];
     struct vxc_top_lock locks[VXC_TOP_ROWS_MAX]; /* longest queue first */
     size_t sessions_count, locks_count;
@@ -81,7 +81,7 @@ struct pollfd vxc_top_lists_poll(const struct vxc_top_lists *lists, int64_t *tim
 /* The number of responses received so far. */
 uint64_t vxc_top_lists_response_count(const struct vxc_top_lists *lists);
 /* The last complete lists, and the error of the last refresh ("" if it succeeded). */
-const struct vxc_top_page *vxc_top_lists_page(const struct vxc_top_lists *lists);
+const struct vxc_top_list_results *vxc_top_lists_results(const struct vxc_top_lists *lists);
 const char *vxc_top_lists_error(const struct vxc_top_lists *lists);
 /* The connections to the primary in the filtered namespace (clients.h). They are read here only for
  * a tenant, who cannot see them from the default namespace, in which the members are polled. */

@@ -9,7 +9,7 @@
 
 /* ---- history ---- */
 
-static void forget_statuses(struct vxc_top_history *h)
+static void forget_statuses(struct vxc_top_status_history *h)
 {
     json_decref(h->latest);
     json_decref(h->previous);
@@ -20,7 +20,7 @@ static void forget_statuses(struct vxc_top_history *h)
 
 static void free_history(void *data)
 {
-    struct vxc_top_history *h = data;
+    struct vxc_top_status_history *h = data;
 
     if (h != NULL) {
         forget_statuses(h);
@@ -30,7 +30,7 @@ static void free_history(void *data)
 }
 
 /* The window advances in halves, so it covers between half and all of VXC_TOP_WINDOW_MS. */
-static void move_window(struct vxc_top_history *h, uint64_t now_ms)
+static void advance_flush_latency_window(struct vxc_top_status_history *h, uint64_t now_ms)
 {
     if (h->window_start == NULL) {
         h->window_start = json_incref(h->latest);
@@ -48,9 +48,9 @@ static void move_window(struct vxc_top_history *h, uint64_t now_ms)
 static bool record_status(const struct vxc_top_monitor *monitor, struct vxc_status_poll_row *m)
 {
     if (m->data == NULL) {
-        m->data = calloc(1, sizeof(struct vxc_top_history));
+        m->data = calloc(1, sizeof(struct vxc_top_status_history));
     }
-    struct vxc_top_history *h = m->data;
+    struct vxc_top_status_history *h = m->data;
     if (h == NULL || m->status == NULL || m->status == h->latest) {
         return false;
     }
@@ -66,7 +66,7 @@ static bool record_status(const struct vxc_top_monitor *monitor, struct vxc_stat
     h->own_at_previous = h->own_at_latest;
     h->own_at_latest = h->own_responses + (m->parsed->is_primary ? monitor->list_responses : 0);
     h->own_responses = m->responses;
-    move_window(h, vxc_clock_now_ms());
+    advance_flush_latency_window(h, vxc_clock_now_ms());
     return true;
 }
 
@@ -79,7 +79,7 @@ static void remove_duplicate(struct vxc_status_poll *status_poll, size_t at)
 
     for (size_t i = 0; m->id != 0 && i < status_poll->count; i++) {
         if (i != at && status_poll->rows[i].id == m->id &&
-            !vxc_statuses_are_split(m->parsed, status_poll->rows[i].parsed)) {
+            !vxc_statuses_show_split_brain(m->parsed, status_poll->rows[i].parsed)) {
             vxc_status_poll_remove(
                 status_poll, m->status != NULL && status_poll->rows[i].status == NULL ? i : at);
             return;
@@ -88,7 +88,8 @@ static void remove_duplicate(struct vxc_status_poll *status_poll, size_t at)
 }
 
 /* NULL if no node responds. */
-static const struct vxc_status_poll_row *source_row(const struct vxc_top_monitor *monitor)
+static const struct vxc_status_poll_row *
+row_with_newest_member_list(const struct vxc_top_monitor *monitor)
 {
     for (size_t i = 0; i < monitor->status_poll.count; i++) {
         const struct vxc_status_poll_row *m = &monitor->status_poll.rows[i];
@@ -101,17 +102,18 @@ static const struct vxc_status_poll_row *source_row(const struct vxc_top_monitor
 
 const struct vxc_status_poll_row *vxc_top_primary(const struct vxc_top_monitor *monitor)
 {
-    const struct vxc_status_poll_row *source = source_row(monitor);
+    const struct vxc_status_poll_row *source = row_with_newest_member_list(monitor);
 
     return source != NULL && source->parsed->is_primary ? source : NULL;
 }
 
 /* A node of another cluster or of an old epoch does not count as removed, so that its findings are
  * shown. */
-static bool was_removed(const struct vxc_status_poll_row *m, const struct vxc_status *best)
+static bool was_removed_from_cluster(const struct vxc_status_poll_row *m,
+                                     const struct vxc_status *best)
 {
     return m->id != 0 && m->parsed != best && vxc_status_member(best, m->id) == NULL &&
-           !vxc_statuses_are_split(m->parsed, best) &&
+           !vxc_statuses_show_split_brain(m->parsed, best) &&
            (m->parsed == NULL || m->parsed->epoch == best->epoch);
 }
 
@@ -162,7 +164,7 @@ static void update_membership(struct vxc_top_monitor *monitor)
          m < status_poll->rows + status_poll->count; m++) {
         if (m->status != NULL) {
             m->id = m->parsed->node_id;
-            vxc_status_poll_learn_cluster(status_poll, m);
+            vxc_status_poll_learn_cluster_id(status_poll, m);
         }
     }
     for (size_t i = status_poll->count; i > 0; i--) {
@@ -171,7 +173,7 @@ static void update_membership(struct vxc_top_monitor *monitor)
         }
     }
     vxc_poll_once_diagnose(status_poll, &monitor->diagnosis);
-    const struct vxc_status_poll_row *row = source_row(monitor);
+    const struct vxc_status_poll_row *row = row_with_newest_member_list(monitor);
     /* stays valid when rows move */
     const struct vxc_status *best = row == NULL ? NULL : row->parsed;
     const json_t *list = row == NULL ? NULL : json_object_get(row->status, "members");
@@ -181,7 +183,7 @@ static void update_membership(struct vxc_top_monitor *monitor)
         track_member(monitor, vxc_status_number(member, "id"), address == NULL ? "" : address);
     }
     for (size_t i = status_poll->count; best != NULL && i > 0; i--) {
-        if (was_removed(&status_poll->rows[i - 1], best)) {
+        if (was_removed_from_cluster(&status_poll->rows[i - 1], best)) {
             vxc_status_poll_remove(status_poll, i - 1);
         }
     }
@@ -202,7 +204,7 @@ void vxc_top_monitor_init(struct vxc_top_monitor *monitor, const char *endpoints
 
 static void on_connections(struct vxc_status_poll_row *m, const struct vxc_reply *reply)
 {
-    struct vxc_top_history *h = m->data;
+    struct vxc_top_status_history *h = m->data;
 
     vxc_top_clients_store(&h->connections, reply);
 }

@@ -10,7 +10,7 @@
 #define VXC_TOP_WINDOW_MS 60000u /* the period over which flush latency is measured */
 
 /* The `data` of a status poll row; NULL before its first poll, or if out of memory. */
-struct vxc_top_history {
+struct vxc_top_status_history {
     json_t *latest;        /* the last status, even if later requests failed */
     json_t *previous;      /* the status before `latest` */
     json_t *window_start;  /* the status at the start of the flush latency window */

@@ -31,7 +31,7 @@ bool vxc_top_lag_of(const struct vxc_top_monitor *monitor, const struct vxc_stat
 
 /* ---- rates ---- */
 
-static const json_t *counts_of(const json_t *status, const char *what)
+static const json_t *latency_histogram_counts(const json_t *status, const char *what)
 {
     return json_object_get(json_object_get(json_object_get(status, "latency"), what), "counts");
 }
@@ -40,7 +40,8 @@ static const json_t *counts_of(const json_t *status, const char *what)
 static uint64_t count_samples(const json_t *now, const json_t *before, const char *what,
                               size_t steps)
 {
-    const json_t *new = counts_of(now, what), *old = counts_of(before, what);
+    const json_t *new = latency_histogram_counts(now, what),
+                 *old = latency_histogram_counts(before, what);
     json_int_t sum = 0;
 
     for (size_t i = 0; i < steps && i < json_array_size(new); i++) {
@@ -52,7 +53,7 @@ static uint64_t count_samples(const json_t *now, const json_t *before, const cha
 
 #define SECONDS_MIN 0.05 /* rates over shorter intervals are noise */
 
-static double increase_of(const struct vxc_top_history *h, const char *name)
+static double counter_increase(const struct vxc_top_status_history *h, const char *name)
 {
     return (double)vxc_status_number(h->latest, name) -
            (double)vxc_status_number(h->previous, name);
@@ -61,9 +62,9 @@ static double increase_of(const struct vxc_top_history *h, const char *name)
 struct vxc_top_rates vxc_top_rates_of(const struct vxc_status_poll_row *m)
 {
     struct vxc_top_rates rates = {.known = false};
-    const struct vxc_top_history *h = m->data;
+    const struct vxc_top_status_history *h = m->data;
     const double seconds =
-        h == NULL || h->previous == NULL ? 0 : increase_of(h, "uptime_ms") / 1000;
+        h == NULL || h->previous == NULL ? 0 : counter_increase(h, "uptime_ms") / 1000;
 
     if (m->status == NULL || seconds < SECONDS_MIN ||
         !json_equal(json_object_get(m->status, "role"), json_object_get(h->previous, "role"))) {
@@ -71,7 +72,7 @@ struct vxc_top_rates vxc_top_rates_of(const struct vxc_status_poll_row *m)
     }
     const double writes = (double)count_samples(m->status, h->previous, "write", SIZE_MAX);
     /* All other responses count as reads, except those to our own requests. */
-    const double reads = increase_of(h, "replies_total") - writes -
+    const double reads = counter_increase(h, "replies_total") - writes -
                          ((double)h->own_at_latest - (double)h->own_at_previous);
     rates.known = true;
     rates.writes = writes / seconds;
@@ -85,7 +86,7 @@ uint64_t vxc_top_flush_p99_us(const struct vxc_status_poll_row *m)
 {
     enum { SAMPLES_MIN = 100 }; /* with fewer samples, p99 is just the maximum */
     const json_t *steps = json_object_get(json_object_get(m->status, "latency"), "steps_us");
-    const struct vxc_top_history *h = m->data;
+    const struct vxc_top_status_history *h = m->data;
     const json_t *before = h == NULL ? NULL : h->window_start;
     uint64_t all = count_samples(m->status, before, "flush", SIZE_MAX);
 
@@ -107,7 +108,7 @@ uint64_t vxc_top_flush_p99_us(const struct vxc_status_poll_row *m)
 /* ---- limits ---- */
 
 /* A full cache is normal, so caches do not count as limits. */
-static bool is_cache(const char *name)
+static bool is_cache_limit(const char *name)
 {
     return strcmp(name, "clean_rows") == 0 || strcmp(name, "lmdb_buffers") == 0 ||
            strcmp(name, "event_history") == 0 || strcmp(name, "log_memory") == 0;
@@ -124,7 +125,7 @@ const char *vxc_top_fullest_limit(const struct vxc_status_poll_row *m, unsigned 
         const uint64_t limit = vxc_status_number(bound, "limit");
         const double part =
             limit == 0 ? 0 : (double)vxc_status_number(bound, "used") / (double)limit;
-        if (!is_cache(name) && part > most) {
+        if (!is_cache_limit(name) && part > most) {
             most = part;
             fullest = name;
         }

@@ -45,13 +45,13 @@ static struct vxc_top_view view_of(struct top *t)
     vxc_top_clients_add(&t->clients, vxc_top_lists_connections(t->lists), namespace_filter);
     for (size_t i = 0; i < t->monitor.status_poll.count; i++) {
         const struct vxc_status_poll_row *m = &t->monitor.status_poll.rows[i];
-        const struct vxc_top_history *history = m->data;
+        const struct vxc_top_status_history *history = m->data;
 
         if (m->status != NULL && history != NULL) {
             vxc_top_clients_add(&t->clients, &history->connections, namespace_filter);
         }
     }
-    const size_t count = vxc_top_clients_rank(&t->clients, t->client_order);
+    const size_t count = vxc_top_clients_merge_and_sort(&t->clients, t->client_order);
 
     return (struct vxc_top_view){.monitor = &t->monitor,
                                  .lists = t->lists,
@@ -225,7 +225,7 @@ static int read_options(struct top *t)
 {
     struct vxc_cli *cli = t->cli;
     const bool once = vxc_cli_has(cli, VXC_OPTION_ONCE);
-    int rv = vxc_cli_time(cli, VXC_OPTION_EVERY, once ? ONCE_MS : EVERY_MS, &t->every_ms);
+    int rv = vxc_cli_parse_duration(cli, VXC_OPTION_EVERY, once ? ONCE_MS : EVERY_MS, &t->every_ms);
 
     if (rv == 0 && (t->every_ms < EVERY_MS_MIN || t->every_ms > EVERY_MS_MAX)) {
         rv = vxc_cli_fail(cli, VXC_EXIT_USAGE, "--every \"%s\": expected 100ms to 1h",
@@ -247,7 +247,7 @@ static int fail_unreachable(const struct vxc_cli *cli, const struct vxc_status_p
 
 static int connect_to_members(struct top *t)
 {
-    int rv = vxc_cli_client(t->cli); /* only to find the endpoints */
+    int rv = vxc_cli_ensure_client(t->cli); /* only to find the endpoints */
 
     if (rv != 0) {
         return rv;

@@ -245,7 +245,7 @@ static void draw_clients(const struct vxc_top_view *view, struct vxc_top_frame *
 
 static void draw_locks(const struct vxc_top_view *view, struct vxc_top_frame *frame, size_t lines)
 {
-    const struct vxc_top_page *page = vxc_top_lists_page(view->lists);
+    const struct vxc_top_list_results *page = vxc_top_lists_results(view->lists);
     static const struct vxc_top_column columns[] = {
         {"LOCK", true, 0},   {"WAITING", false, 0},  {"HOLDER", true, 1}, {"SESSION", false, 2},
         {"TOKEN", false, 3}, {"NAMESPACE", true, 4}, {NULL, false, 0}};
@@ -279,7 +279,7 @@ static void draw_locks(const struct vxc_top_view *view, struct vxc_top_frame *fr
 static void draw_sessions(const struct vxc_top_view *view, struct vxc_top_frame *frame,
                           size_t lines)
 {
-    const struct vxc_top_page *page = vxc_top_lists_page(view->lists);
+    const struct vxc_top_list_results *page = vxc_top_lists_results(view->lists);
     const struct vxc_top_column columns[] = {
         {"SESSION", false, 0}, {view->is_interactive ? "PROCESS" : "", true, 0},
         {"NAME", true, 4},     {"FROM", true, 3},
@@ -318,7 +318,7 @@ static void draw_sessions(const struct vxc_top_view *view, struct vxc_top_frame 
 
 /* ---- the whole frame ---- */
 
-static void draw_keys(const struct vxc_top_view *view, struct vxc_top_frame *frame)
+static void draw_key_help(const struct vxc_top_view *view, struct vxc_top_frame *frame)
 {
     static const char *const orders[] = {"locks", "idle time", "name"};
     static const char *const client_orders[] = {"requests", "traffic", "connections"};
@@ -339,14 +339,14 @@ static size_t lines_left(const struct vxc_top_frame *frame, size_t reserved)
 }
 
 /* A table has a blank line and a heading before its rows. */
-static size_t lines_wanted(size_t rows, size_t lines_max)
+static size_t table_lines_wanted(size_t rows, size_t lines_max)
 {
     return rows == 0 ? 0 : vxc_min_u64(rows + 2, lines_max);
 }
 
 void vxc_top_draw(const struct vxc_top_view *view, struct vxc_top_frame *frame)
 {
-    const struct vxc_top_page *page = vxc_top_lists_page(view->lists);
+    const struct vxc_top_list_results *page = vxc_top_lists_results(view->lists);
     const size_t keys = frame->screen && frame->lines >= 8 ? 1 : 0;
 
     vxc_top_frame_begin(frame);
@@ -361,13 +361,14 @@ void vxc_top_draw(const struct vxc_top_view *view, struct vxc_top_frame *frame)
     }
     /* Each table leaves up to a third of the screen lines for each table below it. */
     const size_t third = lines_left(frame, keys) / 3;
-    const size_t for_sessions = lines_wanted(page->sessions_count, third);
+    const size_t for_sessions = table_lines_wanted(page->sessions_count, third);
 
-    draw_clients(view, frame,
-                 lines_left(frame, keys + for_sessions + lines_wanted(page->locks_count, third)));
+    draw_clients(
+        view, frame,
+        lines_left(frame, keys + for_sessions + table_lines_wanted(page->locks_count, third)));
     draw_locks(view, frame, lines_left(frame, keys + for_sessions));
     draw_sessions(view, frame, lines_left(frame, keys));
     if (keys > 0) {
-        draw_keys(view, frame);
+        draw_key_help(view, frame);
     }
 }

@@ -34,14 +34,15 @@ static int print_line(struct exporter *e, int code)
 static int on_entry(void *data, const struct vxc_source_row *row)
 {
     struct exporter *e = data;
-    const struct vxc_entry entry = {.kind = e->kind,
-                                    .in_namespace = e->is_namespace,
-                                    .name = e->name,
-                                    .key = row->key,
-                                    .value = row->value,
-                                    .ttl_ms = row->ttl_ms,
-                                    .number = row->number,
-                                    .put_decoded = e->typed.encodes ? vxc_show_members : NULL};
+    const struct vxc_entry_to_write entry = {
+        .kind = e->kind,
+        .in_namespace = e->is_namespace,
+        .name = e->name,
+        .key = row->key,
+        .value = row->value,
+        .ttl_ms = row->ttl_ms,
+        .number = row->number,
+        .put_decoded = e->typed.encodes ? vxc_typed_append_json_fields : NULL};
 
     return print_line(e, vxc_entry_line_write(&e->line, &entry));
 }
@@ -51,7 +52,7 @@ static int on_object(void *data, const struct vxc_source_row *row)
     struct exporter *e = data;
     int rv;
 
-    if (vxc_transfer_skips(e->kind, row->key)) {
+    if (vxc_transfer_is_excluded_object(e->kind, row->key)) {
         vxc_cli_print_message(e->cli, "skipping " VXC_VERTX_HA_MAP
                                       ", which describes running Vert.x nodes");
         return 0;
@@ -78,7 +79,7 @@ static int export_namespace(struct exporter *e)
 
 static int export_object(struct exporter *e)
 {
-    const int rv = vxc_source_require(&e->source, e->kind, e->name);
+    const int rv = vxc_source_require_object(&e->source, e->kind, e->name);
 
     return rv != 0 ? rv : vxc_source_scan(&e->source, e->kind, e->name, e, on_entry);
 }
@@ -90,7 +91,7 @@ static int enter_namespace(struct vxc_cli *cli)
     int rv = vxc_namespace_set_from_argument(cli);
 
     if (rv == 0 && !vxc_cli_has(cli, VXC_OPTION_SNAPSHOT)) {
-        rv = vxc_namespace_check(cli, &namespace_missing);
+        rv = vxc_namespace_check_exists(cli, &namespace_missing);
     }
     return namespace_missing ? VXC_EXIT_FALSE : rv;
 }
@@ -99,13 +100,14 @@ int vxc_run_export(struct vxc_cli *cli, enum vxc_entry_kind kind)
 {
     struct exporter e = {.cli = cli, .kind = kind, .is_namespace = kind == VXC_ENTRY_OF_NAMESPACE};
     struct vxc_bytes name = {0};
-    int rv = vxc_cli_count(cli, VXC_OPTION_LIMIT, 0, UINT64_MAX, UINT64_MAX, &e.left);
+    int rv = vxc_cli_parse_count(cli, VXC_OPTION_LIMIT, 0, UINT64_MAX, UINT64_MAX, &e.left);
 
     rv = rv != 0 ? rv : vxc_typed_init(&e.typed, cli, false, false); /* sends no request */
     if (rv == 0 && e.is_namespace) {
         rv = enter_namespace(cli);
     } else if (rv == 0 && kind != VXC_ENTRY_OF_COUNTERS) {
-        rv = vxc_cli_bytes(cli, cli->argv[0], vxc_cli_has(cli, VXC_OPTION_NAME64), false, &name);
+        rv = vxc_cli_argument_bytes(cli, cli->argv[0], vxc_cli_has(cli, VXC_OPTION_NAME64), false,
+                                    &name);
     }
     if (rv != 0 || e.left == 0) {
         return rv;

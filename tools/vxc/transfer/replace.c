@@ -14,16 +14,16 @@ static const struct {
     [VXC_ENTRY_OF_COUNTERS] = {.destroy = VXC_CALL_COUNTER_DESTROY},
 };
 
-bool vxc_transfer_skips(enum vxc_entry_kind kind, struct vxc_slice name)
+bool vxc_transfer_is_excluded_object(enum vxc_entry_kind kind, struct vxc_slice name)
 {
     return kind == VXC_ENTRY_OF_MAP && vxc_slice_equal(name, vxc_slice_of_string(VXC_VERTX_HA_MAP));
 }
 
-bool vxc_transfer_replaces(const struct vxc_import_input *input, enum vxc_entry_kind kind,
-                           struct vxc_slice name)
+bool vxc_transfer_replaces_object(const struct vxc_import_input *input, enum vxc_entry_kind kind,
+                                  struct vxc_slice name)
 {
     return vxc_cli_has(input->cli, VXC_OPTION_REPLACE) &&
-           !(input->kind == VXC_ENTRY_OF_NAMESPACE && vxc_transfer_skips(kind, name));
+           !(input->kind == VXC_ENTRY_OF_NAMESPACE && vxc_transfer_is_excluded_object(kind, name));
 }
 
 struct listing {
@@ -32,15 +32,17 @@ struct listing {
     vxc_replaced_cb on_object;
 };
 
-static int on_listed(void *data, const struct vxc_source_row *row)
+static int on_listed_object(void *data, const struct vxc_source_row *row)
 {
     const struct listing *l = data;
 
-    return vxc_transfer_skips(l->kind, row->key) ? 0 : l->on_object(l->data, l->kind, row->key);
+    return vxc_transfer_is_excluded_object(l->kind, row->key)
+               ? 0
+               : l->on_object(l->data, l->kind, row->key);
 }
 
-int vxc_transfer_each_replaced(struct vxc_import_input *input, void *data,
-                               vxc_replaced_cb on_object)
+int vxc_transfer_for_each_replaced_object(struct vxc_import_input *input, void *data,
+                                          vxc_replaced_cb on_object)
 {
     struct vxc_source source;
     int rv;
@@ -55,7 +57,7 @@ int vxc_transfer_each_replaced(struct vxc_import_input *input, void *data,
     for (int kind = 0; rv == 0 && kind < VXC_ENTRY_OF_NAMESPACE; kind++) {
         struct listing listing = {(enum vxc_entry_kind)kind, data, on_object};
 
-        rv = vxc_source_list(&source, listing.kind, &listing, on_listed);
+        rv = vxc_source_list(&source, listing.kind, &listing, on_listed_object);
     }
     vxc_source_close(&source);
     return rv;
@@ -85,7 +87,7 @@ static int remove_object(void *data, enum vxc_entry_kind kind, struct vxc_slice 
 int vxc_transfer_remove_existing(struct vxc_import_input *input, bool *has_changed)
 {
     struct removal removal = {.input = input};
-    const int rv = vxc_transfer_each_replaced(input, &removal, remove_object);
+    const int rv = vxc_transfer_for_each_replaced_object(input, &removal, remove_object);
 
     *has_changed = removal.has_changed;
     return rv;

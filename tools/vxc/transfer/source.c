@@ -30,7 +30,7 @@ static const struct {
     [VXC_ENTRY_OF_COUNTERS] = {.list_call = VXC_CALL_COUNTER_LIST, .list_op = VXC_OP_COUNTER_LIST},
 };
 
-struct walk {
+struct paged_read {
     struct vxc_source *source;
     enum vxc_entry_kind kind;
     bool is_list;
@@ -79,7 +79,7 @@ static int open_snapshot(struct vxc_source *s)
         .name = vxc_slice_of_string(namespace_name != NULL ? namespace_name : "")};
     struct vxc_error err = {0};
     struct vxc_result result;
-    int rv = vxc_snapshot_open_view(s->cli, s->cli->value[VXC_OPTION_SNAPSHOT], &s->view);
+    int rv = vxc_snapshot_unpack_argument(s->cli, s->cli->value[VXC_OPTION_SNAPSHOT], &s->view);
 
     if (rv != 0) {
         return rv;
@@ -108,7 +108,7 @@ void vxc_source_close(struct vxc_source *s)
     vxc_snapshot_unpacked_close(&s->view);
 }
 
-int vxc_source_require(struct vxc_source *s, enum vxc_entry_kind kind, struct vxc_slice name)
+int vxc_source_require_object(struct vxc_source *s, enum vxc_entry_kind kind, struct vxc_slice name)
 {
     struct vxc_command size = {.op = kinds[kind].size_op, .name = name};
     struct vxc_result result;
@@ -149,7 +149,7 @@ bool vxc_source_next_prefix(const struct vxc_cli *cli, bool for_keys, unsigned *
 
 /* Passes a row to the callback. Its expiry time becomes a remaining TTL, because the importing
  * cluster has a different clock. */
-static int emit_row(const struct walk *w, struct vxc_slice first, struct vxc_slice second)
+static int emit_row(const struct paged_read *w, struct vxc_slice first, struct vxc_slice second)
 {
     const struct vxc_source *s = w->source;
     struct vxc_source_row row = {.key = first, .value = second};
@@ -174,7 +174,7 @@ static int emit_row(const struct walk *w, struct vxc_slice first, struct vxc_sli
     return w->on_row(w->data, &row);
 }
 
-static int save_cursor(struct walk *w, const void *data, size_t size)
+static int save_cursor(struct paged_read *w, const void *data, size_t size)
 {
     vxc_buffer_clear(&w->cursor);
     return data != NULL && vxc_buffer_append(&w->cursor, data, size) != VXC_OK
@@ -184,7 +184,7 @@ static int save_cursor(struct walk *w, const void *data, size_t size)
 
 /* ---- pages of a snapshot ---- */
 
-static int read_snapshot_page(struct walk *w)
+static int read_snapshot_page(struct paged_read *w)
 {
     static const int64_t what[] = {[VXC_ENTRY_OF_MAP] = VXC_SCAN_TIMED_ENTRIES,
                                    [VXC_ENTRY_OF_SET] = VXC_SCAN_KEYS,
@@ -262,7 +262,7 @@ static int request_page(struct vxc_source *s, struct vxc_request *request, struc
     return vxc_cli_call(cli, request, reply);
 }
 
-static int read_cluster_page(struct walk *w)
+static int read_cluster_page(struct paged_read *w)
 {
     struct vxc_source *s = w->source;
     struct vxc_request request =
@@ -295,7 +295,7 @@ static int read_cluster_page(struct walk *w)
 
 /* ---- all pages ---- */
 
-static int walk(struct walk *w)
+static int read_all_pages(struct paged_read *w)
 {
     unsigned position = 0;
     int rv = 0;
@@ -313,13 +313,13 @@ static int walk(struct walk *w)
 int vxc_source_list(struct vxc_source *source, enum vxc_entry_kind kind, void *data,
                     vxc_source_row_cb on_row)
 {
-    return walk(&(struct walk){
+    return read_all_pages(&(struct paged_read){
         .source = source, .kind = kind, .is_list = true, .data = data, .on_row = on_row});
 }
 
 int vxc_source_scan(struct vxc_source *source, enum vxc_entry_kind kind, struct vxc_slice name,
                     void *data, vxc_source_row_cb on_row)
 {
-    return walk(&(struct walk){
+    return read_all_pages(&(struct paged_read){
         .source = source, .kind = kind, .name = name, .data = data, .on_row = on_row});
 }

@@ -44,7 +44,8 @@ bool vxc_source_next_prefix(const struct vxc_cli *cli, bool for_keys, unsigned *
 int vxc_source_open(struct vxc_cli *cli, struct vxc_source *source);
 void vxc_source_close(struct vxc_source *source);
 /* Fails with exit status 1 if a snapshot lacks the map, set or multimap. */
-int vxc_source_require(struct vxc_source *source, enum vxc_entry_kind kind, struct vxc_slice name);
+int vxc_source_require_object(struct vxc_source *source, enum vxc_entry_kind kind,
+                              struct vxc_slice name);
 /* Lists the namespace's maps, sets, multimaps or counters. The callback may use the source. This
  * function and the next honor --prefix. */
 int vxc_source_list(struct vxc_source *source, enum vxc_entry_kind kind, void *data,

@@ -45,7 +45,7 @@
 
 struct import;
 
-struct entry {
+struct pending_write {
     struct import *import;
     uint64_t line;
     size_t size;             /* counted against INFLIGHT_BYTES_MAX */
@@ -55,7 +55,7 @@ struct entry {
     bool is_ordered;
     bool is_object;
     size_t key_size;
-    uint8_t key[]; /* see build_identity() */
+    uint8_t key[]; /* see build_target_key() */
 };
 
 struct import {
@@ -63,29 +63,29 @@ struct import {
     struct vxc_import_input input;
     struct vxc_import_size size_at_most; /* of the validated lines */
     struct vxc_typed typed;
-    struct vxc_buffer suspects; /* lines without valid type tags (import/check.h) */
+    struct vxc_buffer untagged_lines; /* lines without valid type tags (import/check.h) */
     uint64_t pipeline;
     int acked_fd; /* -1 = none */
     struct vxc_buffer acked;
-    struct entry *in_flight; /* the writes in flight whose order matters, hashed by key */
+    struct pending_write *in_flight; /* the writes in flight whose order matters, hashed by key */
     size_t bytes_in_flight;
     uint64_t done;
     uint64_t progress_ms; /* time of the last acknowledgment, or of the start */
     uint64_t began_ms;
     uint64_t shown_ms;
     struct vxc_bar bar;
-    struct vxc_buffer identity; /* identifies the target of the line that is submitted next */
-    bool has_removed;           /* existing data may be gone */
-    bool has_written;           /* a write has taken effect, or its outcome is unknown */
-    bool is_writing;            /* the removal is complete */
-    int status;                 /* exit status of the first failure */
+    struct vxc_buffer target_key; /* identifies the target of the line that is submitted next */
+    bool has_removed;             /* existing data may be gone */
+    bool has_written;             /* a write has taken effect, or its outcome is unknown */
+    bool is_writing;              /* the removal is complete */
+    int status;                   /* exit status of the first failure */
 };
 
 /* ---- lines ---- */
 
 /* Whether the order of two lines with the same key matters. Additions to sets and multimaps
  * commute. */
-static bool is_ordered(const struct vxc_entry_line *p)
+static bool needs_write_order(const struct vxc_entry_line *p)
 {
     return !p->is_object && (p->kind == VXC_ENTRY_OF_MAP || p->kind == VXC_ENTRY_OF_COUNTERS);
 }
@@ -94,9 +94,9 @@ enum { IDENTITY_HEAD_SIZE = 4 };
 
 /* Builds the key that identifies a line's target: u32 size of the map's name plus one (0 for a
  * counter), that name, and the entry's key. */
-static int build_identity(struct import *import, const struct vxc_entry_line *p)
+static int build_target_key(struct import *import, const struct vxc_entry_line *p)
 {
-    struct vxc_buffer *out = &import->identity;
+    struct vxc_buffer *out = &import->target_key;
     int rv;
 
     vxc_buffer_clear(out);
@@ -106,7 +106,7 @@ static int build_identity(struct import *import, const struct vxc_entry_line *p)
     return rv != VXC_OK ? vxc_cli_fail_code(import->cli, rv, "") : 0;
 }
 
-static struct vxc_bytes counter_name(const struct entry *entry)
+static struct vxc_bytes counter_name(const struct pending_write *entry)
 {
     return vxc_bytes(entry->key + IDENTITY_HEAD_SIZE, entry->key_size - IDENTITY_HEAD_SIZE);
 }
@@ -139,7 +139,7 @@ static bool is_rejection(int code)
 
 static void on_put(void *data, const struct vxc_reply *reply)
 {
-    struct entry *entry = data;
+    struct pending_write *entry = data;
     struct import *import = entry->import;
 
     if (entry->is_ordered) {
@@ -164,7 +164,7 @@ static void on_put(void *data, const struct vxc_reply *reply)
 }
 
 /* An error fails the import. */
-static void write_acked(struct import *import)
+static void write_acked_keys(struct import *import)
 {
     size_t at = 0;
 
@@ -186,11 +186,11 @@ static void write_acked(struct import *import)
     vxc_buffer_clear(&import->acked);
 }
 
-static bool is_in_flight(struct import *import)
+static bool is_target_in_flight(struct import *import)
 {
-    struct entry *found;
-    vxc_check(import->identity.data != NULL); /* set by build_identity() */
-    HASH_FIND(hh, import->in_flight, import->identity.data, import->identity.size, found);
+    struct pending_write *found;
+    vxc_check(import->target_key.data != NULL); /* set by build_target_key() */
+    HASH_FIND(hh, import->in_flight, import->target_key.data, import->target_key.size, found);
     return found != NULL;
 }
 
@@ -202,7 +202,7 @@ static bool is_in_flight(struct import *import)
 
 static void on_counter(void *data, const struct vxc_reply *reply);
 
-static int set_counter(struct entry *entry, int64_t expected)
+static int set_counter(struct pending_write *entry, int64_t expected)
 {
     struct vxc_request cas = vxc_request(VXC_CALL_COUNTER_COMPARE_AND_SET);
 
@@ -214,7 +214,7 @@ static int set_counter(struct entry *entry, int64_t expected)
 }
 
 /* Completes an entry whose request could not be sent, as if it had been rejected. */
-static void fail_entry(struct entry *entry, int code)
+static void fail_entry(struct pending_write *entry, int code)
 {
     const struct vxc_reply reply = {.code = code,
                                     .message = vxc_client_message(entry->import->cli->client)};
@@ -237,7 +237,7 @@ static void on_counter_value(void *data, const struct vxc_reply *reply)
 
 static void on_counter(void *data, const struct vxc_reply *reply)
 {
-    struct entry *entry = data;
+    struct pending_write *entry = data;
     struct vxc_request get = vxc_request(VXC_CALL_COUNTER_GET);
     int code;
 
@@ -255,7 +255,8 @@ static void on_counter(void *data, const struct vxc_reply *reply)
 
 /* ---- writes ---- */
 
-static int submit_write(struct import *import, const struct vxc_entry_line *p, struct entry *entry)
+static int submit_write(struct import *import, const struct vxc_entry_line *p,
+                        struct pending_write *entry)
 {
     struct vxc_request write = vxc_import_request_of(&import->input, p);
 
@@ -266,7 +267,7 @@ static int submit_write(struct import *import, const struct vxc_entry_line *p, s
 
 static int submit(struct import *import, const struct vxc_entry_line *p)
 {
-    struct entry *entry = calloc(1, sizeof *entry + import->identity.size);
+    struct pending_write *entry = calloc(1, sizeof *entry + import->target_key.size);
     int rv;
 
     if (entry == NULL || (import->acked_fd >= 0 && make_acked_line(p, &entry->acked) != VXC_OK)) {
@@ -275,11 +276,11 @@ static int submit(struct import *import, const struct vxc_entry_line *p)
     }
     entry->import = import;
     entry->line = import->input.lines.number;
-    entry->size = import->identity.size + p->value.size;
-    entry->is_ordered = is_ordered(p);
+    entry->size = import->target_key.size + p->value.size;
+    entry->is_ordered = needs_write_order(p);
     entry->is_object = p->is_object;
-    entry->key_size = import->identity.size;
-    memcpy(entry->key, import->identity.data, import->identity.size);
+    entry->key_size = import->target_key.size;
+    memcpy(entry->key, import->target_key.data, import->target_key.size);
     entry->number = p->number;
     rv = submit_write(import, p, entry);
     if (rv != VXC_OK) {
@@ -333,16 +334,18 @@ static void submit_lines(struct import *import, struct vxc_entry_line *pending_l
                 *wants_input = import->status == 0 && !import->input.lines.at_end;
                 return;
             }
-            import->status = build_identity(import, pending_line);
+            import->status = build_target_key(import, pending_line);
             if (import->status == 0 && import->input.is_stream &&
-                vxc_import_note_suspect(&import->suspects, &import->input, pending_line)) {
+                vxc_import_note_untagged_line(&import->untagged_lines, &import->input,
+                                              pending_line)) {
                 /* During the check, an earlier write may fail and set import->status. */
-                const int rv = vxc_import_check_suspects(&import->suspects, &import->input);
+                const int rv =
+                    vxc_import_check_untagged_lines(&import->untagged_lines, &import->input);
 
                 import->status = import->status != 0 ? import->status : rv;
             }
         }
-        if (import->status == 0 && is_ordered(pending_line) && is_in_flight(import)) {
+        if (import->status == 0 && needs_write_order(pending_line) && is_target_in_flight(import)) {
             return; /* the later line of a key waits for the earlier one */
         }
         if (import->status == 0 && pending_line->kind != VXC_ENTRY_OF_NAMESPACE) {
@@ -378,7 +381,7 @@ static void run_import(struct import *import)
             import->status == 0) {
             import->status = vxc_import_input_read(&import->input);
         }
-        write_acked(import);
+        write_acked_keys(import);
         if (import->status == 0) { /* writes in flight still complete, for an exact count */
             import->status = vxc_import_check_signal(&import->input);
         }
@@ -397,7 +400,7 @@ static void run_import(struct import *import)
     vxc_terminal_erase_status();
 }
 
-static int open_acked(struct import *import)
+static int open_acked_file(struct import *import)
 {
     const char *path = import->cli->value[VXC_OPTION_ACKED];
 
@@ -454,7 +457,7 @@ static void report_incomplete(const struct import *import)
             "the import stopped after %" PRIu64 " entries%s; it is safe to run the import again",
             import->done, import->has_removed ? ", and the previous data was removed" : "");
     }
-    if (vxc_start_put_own_command(&command, import->cli, NULL) == VXC_OK) {
+    if (vxc_cmdline_put_current_command(&command, import->cli, NULL) == VXC_OK) {
         (void)fprintf(stderr, "vxc: to complete it, fix the cause and %s: %s\n",
                       import->input.is_file ? "run" : "supply the same input to",
                       (const char *)command.data);
@@ -467,18 +470,19 @@ static int measure_line(void *data, const struct vxc_entry_line *line)
     struct import *import = data;
 
     vxc_import_size_add(&import->size_at_most, &import->input, line);
-    (void)vxc_import_note_suspect(&import->suspects, &import->input, line);
+    (void)vxc_import_note_untagged_line(&import->untagged_lines, &import->input, line);
     return 0;
 }
 
-static int check_and_write(struct import *import)
+static int check_and_run_import(struct import *import)
 {
     struct vxc_import_input *input = &import->input;
     int rv = 0;
 
     if (!input->is_stream) {
         rv = vxc_import_check_permission(input);
-        rv = rv != 0 ? rv : vxc_import_check_suspects(&import->suspects, &import->input);
+        rv =
+            rv != 0 ? rv : vxc_import_check_untagged_lines(&import->untagged_lines, &import->input);
         rv = rv != 0 ? rv : vxc_import_check_capacity(input, import->size_at_most);
     }
     rv = rv != 0 ? rv : vxc_import_input_rewind(input);
@@ -509,7 +513,7 @@ static int run_catching_signals(struct import *import, int (*step)(struct import
     int rv;
 
     (void)sigprocmask(SIG_BLOCK, NULL, &mask);
-    rv = vxc_cli_signals(import->cli, 0, &import->input.signal_fd);
+    rv = vxc_cli_open_signal_fd(import->cli, 0, &import->input.signal_fd);
     if (rv != 0) {
         return rv;
     }
@@ -543,11 +547,11 @@ static int import_all(struct import *import)
 
     import->began_ms = vxc_clock_now_ms();
     rv = rv != 0 ? rv : run_catching_signals(import, validate);
-    rv = rv != 0 ? rv : vxc_cli_session(import->cli, import_lease(import->cli));
+    rv = rv != 0 ? rv : vxc_cli_open_session(import->cli, import_lease(import->cli));
     if (rv != 0) {
         return rv;
     }
-    rv = run_catching_signals(import, check_and_write);
+    rv = run_catching_signals(import, check_and_run_import);
     if (rv != VXC_EXIT_TIMEOUT && rv != VXC_EXIT_UNREACHABLE) {
         /* if closing fails, the session expires anyway */
         (void)vxc_client_session_close(import->cli->client);
@@ -563,8 +567,8 @@ int vxc_run_import(struct vxc_cli *cli, enum vxc_entry_kind kind)
     struct import import = {.cli = cli,
                             .input = {.cli = cli, .kind = kind, .path = cli->argv[cli->argc - 1]},
                             .acked_fd = -1};
-    int rv = vxc_cli_count(cli, VXC_OPTION_PIPELINE, 1, PIPELINE_MAX, PIPELINE_DEFAULT,
-                           &import.pipeline);
+    int rv = vxc_cli_parse_count(cli, VXC_OPTION_PIPELINE, 1, PIPELINE_MAX, PIPELINE_DEFAULT,
+                                 &import.pipeline);
 
     import.input.typed = &import.typed;
     rv = rv != 0 ? rv : vxc_typed_init(&import.typed, cli, kind != VXC_ENTRY_OF_SET, true);
@@ -574,25 +578,25 @@ int vxc_run_import(struct vxc_cli *cli, enum vxc_entry_kind kind)
     if (rv == 0 && kind == VXC_ENTRY_OF_NAMESPACE) {
         rv = vxc_namespace_set_from_argument(cli);
     } else if (rv == 0 && kind != VXC_ENTRY_OF_COUNTERS) {
-        rv = vxc_cli_bytes(cli, cli->argv[0], vxc_cli_has(cli, VXC_OPTION_NAME64), false,
-                           &import.input.name);
+        rv = vxc_cli_argument_bytes(cli, cli->argv[0], vxc_cli_has(cli, VXC_OPTION_NAME64), false,
+                                    &import.input.name);
     }
     if (rv != 0) {
         return rv;
     }
     rv = vxc_import_input_open(&import.input);
-    rv = rv != 0 ? rv : open_acked(&import);
+    rv = rv != 0 ? rv : open_acked_file(&import);
     rv = rv != 0 ? rv : import_all(&import);
     vxc_client_free(cli->client); /* cancels pending writes while their callbacks can run */
     cli->client = NULL;
-    write_acked(&import);
+    write_acked_keys(&import);
     if (import.acked_fd >= 0 && close(import.acked_fd) != 0 && rv == 0) {
         rv = vxc_cli_fail(cli, VXC_EXIT_REFUSED, "%s: %s", cli->value[VXC_OPTION_ACKED],
                           strerror(errno));
     }
     vxc_buffer_free(&import.acked);
-    vxc_buffer_free(&import.identity);
-    vxc_import_free_suspects(&import.suspects);
+    vxc_buffer_free(&import.target_key);
+    vxc_import_free_untagged_lines(&import.untagged_lines);
     vxc_typed_deinit(&import.typed);
     vxc_import_input_close(&import.input);
     return rv;

@@ -27,16 +27,16 @@ int vxc_run_export(struct vxc_cli *cli, enum vxc_entry_kind kind);
 #define VXC_VERTX_HA_MAP "__vertx.haInfo"
 
 /* Whether a namespace export or replacement skips this object. */
-bool vxc_transfer_skips(enum vxc_entry_kind kind, struct vxc_slice name);
-bool vxc_transfer_replaces(const struct vxc_import_input *input, enum vxc_entry_kind kind,
-                           struct vxc_slice name);
+bool vxc_transfer_is_excluded_object(enum vxc_entry_kind kind, struct vxc_slice name);
+bool vxc_transfer_replaces_object(const struct vxc_import_input *input, enum vxc_entry_kind kind,
+                                  struct vxc_slice name);
 
 /* The following return 0, or an exit status after a message. Without --replace they do nothing. */
 
 typedef int (*vxc_replaced_cb)(void *data, enum vxc_entry_kind kind, struct vxc_slice name);
 /* Calls back for the object that the import clears, or for each one that it destroys. */
-int vxc_transfer_each_replaced(struct vxc_import_input *input, void *data,
-                               vxc_replaced_cb on_object);
+int vxc_transfer_for_each_replaced_object(struct vxc_import_input *input, void *data,
+                                          vxc_replaced_cb on_object);
 /* Clears or destroys the replaced objects. Sets *has_changed if any may be gone, even after a
  * failure. */
 int vxc_transfer_remove_existing(struct vxc_import_input *input, bool *has_changed);

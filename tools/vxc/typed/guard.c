@@ -16,13 +16,14 @@ enum {
     CHECKED_BYTES_MAX = 64 * VXC_KIB,
 };
 
-bool vxc_guard_is_interactive(const struct vxc_cli *cli)
+bool vxc_typed_guard_is_interactive(const struct vxc_cli *cli)
 {
     return cli->out.terminal && vxc_is_terminal(stderr) &&
            (cli->cache == NULL || cli->cache->is_interactive);
 }
 
-static bool is_invalid(const char *noun, struct vxc_bytes bytes, char reason[VXC_GUARD_REASON_SIZE])
+static bool is_invalid_vertx_encoding(const char *noun, struct vxc_bytes bytes,
+                                      char reason[VXC_TYPED_GUARD_REASON_SIZE])
 {
     const struct vxc_value value = vxc_value_parse(vxc_slice_of(bytes));
 
@@ -30,29 +31,31 @@ static bool is_invalid(const char *noun, struct vxc_bytes bytes, char reason[VXC
         return false;
     }
     if (value.tag == 0) {
-        (void)snprintf(reason, VXC_GUARD_REASON_SIZE, "the %s %s", noun, value.problem);
+        (void)snprintf(reason, VXC_TYPED_GUARD_REASON_SIZE, "the %s %s", noun, value.problem);
     } else {
-        (void)snprintf(reason, VXC_GUARD_REASON_SIZE, "the %s has the tag %c: but %s", noun,
+        (void)snprintf(reason, VXC_TYPED_GUARD_REASON_SIZE, "the %s has the tag %c: but %s", noun,
                        value.tag, value.problem);
     }
     return true;
 }
 
-bool vxc_guard_is_unreadable(const struct vxc_request *write, char reason[VXC_GUARD_REASON_SIZE])
+bool vxc_typed_guard_java_cannot_read(const struct vxc_request *write,
+                                      char reason[VXC_TYPED_GUARD_REASON_SIZE])
 {
-    return vxc_typed_stores(write->operation) &&
-           (is_invalid("key", write->key, reason) || is_invalid("value", write->value, reason));
+    return vxc_typed_is_storing_operation(write->operation) &&
+           (is_invalid_vertx_encoding("key", write->key, reason) ||
+            is_invalid_vertx_encoding("value", write->value, reason));
 }
 
 /* ---- suggested commands ---- */
 
-static struct vxc_bytes field_of(const struct vxc_request *request, char field)
+static struct vxc_bytes request_field(const struct vxc_request *request, char field)
 {
     return field == 'k' ? request->key : field == 'v' ? request->value : request->expected;
 }
 
 /* Whether the argument at `index` can be replaced by these bytes in a command line. */
-static bool fits_inline(const struct vxc_cli *cli, int index, struct vxc_bytes bytes)
+static bool fits_on_command_line(const struct vxc_cli *cli, int index, struct vxc_bytes bytes)
 {
     const char field = cli->command->fields[index];
 
@@ -67,16 +70,16 @@ static void put_command(struct vxc_buffer *out, struct vxc_cli *copy, const char
     struct vxc_buffer all = {0};
     const struct vxc_given_option type = {.id = VXC_OPTION_TYPE, .value = types};
 
-    (void)vxc_typed_check_memory(
+    (void)vxc_typed_ok_or_exit_on_oom(
         vxc_buffer_append(&all, copy->given_options, (size_t)copy->given_count * sizeof type));
-    (void)vxc_typed_check_memory(vxc_buffer_append(&all, &type, sizeof type));
+    (void)vxc_typed_ok_or_exit_on_oom(vxc_buffer_append(&all, &type, sizeof type));
     copy->given_options = (void *)all.data;
     copy->given_count += types != NULL;
     copy->given[VXC_OPTION_YES] = copy->given[VXC_OPTION_YES] && copy->given[VXC_OPTION_REPLACE];
-    (void)vxc_typed_check_memory(vxc_start_put_own_command(out, copy, NULL));
+    (void)vxc_typed_ok_or_exit_on_oom(vxc_cmdline_put_current_command(out, copy, NULL));
     vxc_buffer_free(&all);
-    (void)vxc_typed_check_memory(vxc_text_escape_lines(&all, vxc_slice(out->data, out->size - 1),
-                                                       VXC_TEXT_ESCAPES_CONTROLS));
+    (void)vxc_typed_ok_or_exit_on_oom(vxc_text_escape_lines(
+        &all, vxc_slice(out->data, out->size - 1), VXC_TEXT_ESCAPES_CONTROLS));
     if (all.size != out->size - 1) { /* unprintable: the terminal would show a different command */
         vxc_buffer_clear(out);
     }
@@ -99,20 +102,21 @@ static void suggest_command(struct vxc_buffer *out, const struct vxc_cli *cli,
 
     memcpy(argv, cli->argv, (size_t)cli->argc * sizeof argv[0]);
     for (int i = 1; fields[i] != '\0'; i++) {
-        const struct vxc_bytes bytes = field_of(corrected, fields[i]);
+        const struct vxc_bytes bytes = request_field(corrected, fields[i]);
 
-        is_inline = is_inline && (vxc_bytes_equal(bytes, field_of(given, fields[i])) ||
-                                  fits_inline(cli, i, bytes));
+        is_inline = is_inline && (vxc_bytes_equal(bytes, request_field(given, fields[i])) ||
+                                  fits_on_command_line(cli, i, bytes));
     }
     for (int i = 1; fields[i] != '\0'; i++) {
-        const struct vxc_bytes bytes = field_of(corrected, fields[i]);
+        const struct vxc_bytes bytes = request_field(corrected, fields[i]);
         const struct vxc_value value = vxc_value_parse(vxc_slice_of(bytes));
-        const struct vxc_value before = vxc_value_parse(vxc_slice_of(field_of(given, fields[i])));
+        const struct vxc_value before =
+            vxc_value_parse(vxc_slice_of(request_field(given, fields[i])));
         const struct vxc_slice word = is_inline ? vxc_slice_of(bytes) : before.payload;
 
-        if (is_inline ? !vxc_bytes_equal(bytes, field_of(given, fields[i]))
+        if (is_inline ? !vxc_bytes_equal(bytes, request_field(given, fields[i]))
                       : before.problem == NULL) {
-            is_possible = is_possible && fits_inline(cli, i, vxc_bytes_of(word)) &&
+            is_possible = is_possible && fits_on_command_line(cli, i, vxc_bytes_of(word)) &&
                           (is_inline || strchr(VXC_TYPED_BINARY_TAGS, before.tag) == NULL);
             vxc_buffer_format(&words[i], "%.*s%c", (int)word.size, (const char *)word.data, 0);
             argv[i] = (char *)words[i].data;
@@ -139,7 +143,7 @@ static void suggest_command(struct vxc_buffer *out, const struct vxc_cli *cli,
 
 static const char *collection_noun(const struct vxc_request *request)
 {
-    const int scan = vxc_typed_scan_of(request->operation);
+    const int scan = vxc_typed_scan_operation_for(request->operation);
 
     return scan == VXC_CALL_MAP_SCAN ? "map" : scan == VXC_CALL_SET_SCAN ? "set" : "multimap";
 }
@@ -150,7 +154,7 @@ static int refuse_or_warn(const struct vxc_typed *t, const struct vxc_request *w
                           const struct vxc_buffer *command)
 {
     const struct vxc_cli *cli = t->cli;
-    const bool refuses = vxc_guard_is_interactive(cli) && !vxc_cli_has(cli, VXC_OPTION_YES);
+    const bool refuses = vxc_typed_guard_is_interactive(cli) && !vxc_cli_has(cli, VXC_OPTION_YES);
     char text[512];
 
     (void)snprintf(
@@ -172,8 +176,9 @@ static int refuse_or_warn(const struct vxc_typed *t, const struct vxc_request *w
 }
 
 /* Whether a valid key or element differs from the one that an application would look up. */
-static bool is_mismatched(const char *noun, struct vxc_bytes given, struct vxc_bytes corrected,
-                          char reason[VXC_GUARD_REASON_SIZE])
+static bool differs_from_java_encoding(const char *noun, struct vxc_bytes given,
+                                       struct vxc_bytes corrected,
+                                       char reason[VXC_TYPED_GUARD_REASON_SIZE])
 {
     const char tag = vxc_value_parse(vxc_slice_of(corrected)).tag;
 
@@ -181,11 +186,11 @@ static bool is_mismatched(const char *noun, struct vxc_bytes given, struct vxc_b
         return false;
     }
     if (tag != vxc_value_parse(vxc_slice_of(given)).tag) {
-        (void)snprintf(reason, VXC_GUARD_REASON_SIZE, "the %s already exists with the type %s",
-                       noun, vxc_value_tag_name(tag));
+        (void)snprintf(reason, VXC_TYPED_GUARD_REASON_SIZE,
+                       "the %s already exists with the type %s", noun, vxc_value_tag_name(tag));
     } else {
-        (void)snprintf(reason, VXC_GUARD_REASON_SIZE, "the %s differs from Java's form of this %s",
-                       noun, vxc_value_tag_name(tag));
+        (void)snprintf(reason, VXC_TYPED_GUARD_REASON_SIZE,
+                       "the %s differs from Java's form of this %s", noun, vxc_value_tag_name(tag));
     }
     return true;
 }
@@ -194,18 +199,18 @@ static bool is_mismatched(const char *noun, struct vxc_bytes given, struct vxc_b
 struct write_check {
     bool is_harmful;
     bool is_corrected;
-    char reason[VXC_GUARD_REASON_SIZE];
+    char reason[VXC_TYPED_GUARD_REASON_SIZE];
     struct vxc_request corrected;
     uint64_t ttl_ms; /* the existing entry's TTL, if the corrected write would remove it */
 };
 
 static uint64_t removed_ttl_ms(struct vxc_typed *t, const struct vxc_request *write)
 {
-    const bool replaces = vxc_typed_scan_of(write->operation) == VXC_CALL_MAP_SCAN &&
+    const bool replaces = vxc_typed_scan_operation_for(write->operation) == VXC_CALL_MAP_SCAN &&
                           write->operation != VXC_CALL_MAP_PUT_IF_ABSENT;
     uint64_t ttl_ms;
 
-    return replaces && write->ttl_ms == 0 && vxc_typed_ttl(t, write, &ttl_ms) ? ttl_ms : 0;
+    return replaces && write->ttl_ms == 0 && vxc_typed_read_ttl(t, write, &ttl_ms) ? ttl_ms : 0;
 }
 
 static struct write_check check_write(struct vxc_typed *t, const struct vxc_request *write)
@@ -215,30 +220,33 @@ static struct write_check check_write(struct vxc_typed *t, const struct vxc_requ
     if (t->encodes || !vxc_typed_sample(t, write, NULL, 0)->is_tagged) {
         return v;
     }
-    v.is_corrected = vxc_typed_resolve(t, &v.corrected);
+    v.is_corrected = vxc_typed_resolve_stored_form(t, &v.corrected);
     v.is_harmful =
-        vxc_guard_is_unreadable(write, v.reason) ||
-        (v.is_corrected && (is_mismatched("key", write->key, v.corrected.key, v.reason) ||
-                            is_mismatched("value", write->value, v.corrected.value, v.reason)));
+        vxc_typed_guard_java_cannot_read(write, v.reason) ||
+        (v.is_corrected &&
+         (differs_from_java_encoding("key", write->key, v.corrected.key, v.reason) ||
+          differs_from_java_encoding("value", write->value, v.corrected.value, v.reason)));
     v.ttl_ms = v.is_harmful && v.is_corrected ? removed_ttl_ms(t, &v.corrected) : 0;
     return v;
 }
 
-int vxc_guard_command(struct vxc_typed *t, struct vxc_request *request, uint64_t *lost_ttl_ms)
+int vxc_typed_guard_check_command(struct vxc_typed *t, struct vxc_request *request,
+                                  uint64_t *lost_ttl_ms)
 {
     struct vxc_buffer command = {0};
-    char reason[VXC_GUARD_REASON_SIZE];
+    char reason[VXC_TYPED_GUARD_REASON_SIZE];
     int rv = 0;
 
     *lost_ttl_ms = 0;
-    if (!vxc_typed_stores(request->operation)) {
+    if (!vxc_typed_is_storing_operation(request->operation)) {
         return 0;
     }
-    if (!vxc_guard_is_interactive(t->cli)) {
+    if (!vxc_typed_guard_is_interactive(t->cli)) {
         /* Request the old value: the write may replace the collection's only value with a type tag,
          * and a later sample could then not recognize a Vert.x collection. */
-        if (request->operation == VXC_CALL_MAP_PUT && !is_invalid("key", request->key, reason) &&
-            is_invalid("value", request->value, reason)) {
+        if (request->operation == VXC_CALL_MAP_PUT &&
+            !is_invalid_vertx_encoding("key", request->key, reason) &&
+            is_invalid_vertx_encoding("value", request->value, reason)) {
             request->flags |= VXC_REQUEST_WANT_OLD;
         }
         return 0;
@@ -265,17 +273,18 @@ static void put_field(struct vxc_buffer *out, const char *name, struct vxc_bytes
 {
     if (bytes.data != NULL) {
         vxc_buffer_format(out, "%s", out->size > 0 ? "," : "");
-        (void)vxc_typed_check_memory(vxc_text_json_member(out, name, vxc_slice_of(bytes)));
+        (void)vxc_typed_ok_or_exit_on_oom(vxc_text_json_member(out, name, vxc_slice_of(bytes)));
     }
 }
 
-int vxc_guard_operation(struct vxc_typed *t, const struct vxc_request *call, const char *location,
-                        uint64_t *lost_ttl_ms)
+int vxc_typed_guard_check_txn_operation(struct vxc_typed *t, const struct vxc_request *call,
+                                        const char *location, uint64_t *lost_ttl_ms)
 {
     struct vxc_buffer fields = {0};
 
     *lost_ttl_ms = 0;
-    if (!vxc_typed_stores(call->operation) || !vxc_guard_is_interactive(t->cli)) {
+    if (!vxc_typed_is_storing_operation(call->operation) ||
+        !vxc_typed_guard_is_interactive(t->cli)) {
         return 0;
     }
     const struct write_check v = check_write(t, call);
@@ -298,8 +307,8 @@ int vxc_guard_operation(struct vxc_typed *t, const struct vxc_request *call, con
     return rv;
 }
 
-int vxc_guard_line(struct vxc_typed *t, const struct vxc_request *write, uint64_t line,
-                   const char *reason)
+int vxc_typed_guard_check_import_line(struct vxc_typed *t, const struct vxc_request *write,
+                                      uint64_t line, const char *reason)
 {
     struct vxc_buffer command = {0};
     struct vxc_cli copy = *t->cli;
@@ -323,9 +332,10 @@ int vxc_guard_line(struct vxc_typed *t, const struct vxc_request *write, uint64_
 /* ---- after a write ---- */
 
 /* Whether an earlier command of the shell has checked the collection. `add` records it. */
-static bool is_checked(const struct vxc_cli *cli, const struct vxc_request *write, bool add)
+static bool was_collection_checked(const struct vxc_cli *cli, const struct vxc_request *write,
+                                   bool add)
 {
-    const uint32_t scan = (uint32_t)vxc_typed_scan_of(write->operation);
+    const uint32_t scan = (uint32_t)vxc_typed_scan_operation_for(write->operation);
 
     if (cli->slot == NULL) {
         return false;
@@ -341,32 +351,33 @@ static bool is_checked(const struct vxc_cli *cli, const struct vxc_request *writ
     }
     if (add) {
         checked->size = checked->size > CHECKED_BYTES_MAX ? 0 : checked->size;
-        (void)vxc_typed_check_memory(vxc_buffer_put_u32(checked, scan));
-        (void)vxc_typed_check_memory(vxc_buffer_put_bytes(checked, vxc_slice_of(write->name)));
+        (void)vxc_typed_ok_or_exit_on_oom(vxc_buffer_put_u32(checked, scan));
+        (void)vxc_typed_ok_or_exit_on_oom(vxc_buffer_put_bytes(checked, vxc_slice_of(write->name)));
     }
     return false;
 }
 
-void vxc_guard_written(struct vxc_typed *t, const struct vxc_request *requests, size_t count,
-                       struct vxc_bytes old)
+void vxc_typed_guard_warn_after_writes(struct vxc_typed *t, const struct vxc_request *requests,
+                                       size_t count, struct vxc_bytes old)
 {
     const bool was_valid = vxc_value_parse(vxc_slice_of(old)).problem == NULL;
-    char reason[VXC_GUARD_REASON_SIZE];
+    char reason[VXC_TYPED_GUARD_REASON_SIZE];
 
-    for (size_t i = 0; i < count && !t->encodes && !vxc_guard_is_interactive(t->cli); i++) {
+    for (size_t i = 0; i < count && !t->encodes && !vxc_typed_guard_is_interactive(t->cli); i++) {
         const struct vxc_request *write = &requests[i];
 
-        if (!vxc_guard_is_unreadable(write, reason) || is_checked(t->cli, write, false)) {
+        if (!vxc_typed_guard_java_cannot_read(write, reason) ||
+            was_collection_checked(t->cli, write, false)) {
             continue;
         }
-        const struct vxc_sample *sample = vxc_typed_sample(t, write, requests, count);
+        const struct vxc_collection_sample *sample = vxc_typed_sample(t, write, requests, count);
         const bool is_tagged =
             sample->rows > 0
                 ? sample->is_tagged
                 : was_valid && vxc_value_parse(vxc_slice_of(write->key)).problem == NULL;
 
         if (sample->rows > 0 || is_tagged || t->has_failed || old.data != NULL) {
-            (void)is_checked(t->cli, write, true);
+            (void)was_collection_checked(t->cli, write, true);
         }
         if (is_tagged) {
             (void)refuse_or_warn(t, write, "", reason,
@@ -377,16 +388,16 @@ void vxc_guard_written(struct vxc_typed *t, const struct vxc_request *requests, 
     }
 }
 
-void vxc_guard_report_ttl(struct vxc_typed *t, const struct vxc_request *write,
-                          uint64_t lost_ttl_ms, const char *option)
+void vxc_typed_guard_report_lost_ttl(struct vxc_typed *t, const struct vxc_request *write,
+                                     uint64_t lost_ttl_ms, const char *option)
 {
     struct vxc_buffer key = {0};
     char text[VXC_DURATION_TEXT_SIZE];
     uint64_t ttl_ms;
 
-    if (lost_ttl_ms != 0 && vxc_typed_ttl(t, write, &ttl_ms) && ttl_ms == 0) {
-        vxc_show_key(&key, vxc_slice_of(write->key), "--key64");
-        (void)vxc_typed_check_memory(vxc_buffer_put_u8(&key, 0));
+    if (lost_ttl_ms != 0 && vxc_typed_read_ttl(t, write, &ttl_ms) && ttl_ms == 0) {
+        vxc_typed_append_key(&key, vxc_slice_of(write->key), "--key64");
+        (void)vxc_typed_ok_or_exit_on_oom(vxc_buffer_put_u8(&key, 0));
         vxc_cli_print_message(t->cli,
                               "the entry %s had a TTL of %s, and no longer expires; %s keeps a TTL",
                               (const char *)key.data, vxc_duration_text(lost_ttl_ms, text), option);
@@ -394,19 +405,19 @@ void vxc_guard_report_ttl(struct vxc_typed *t, const struct vxc_request *write,
     }
 }
 
-void vxc_guard_explain_miss(struct vxc_typed *t, const struct vxc_request *request)
+void vxc_typed_guard_explain_not_found(struct vxc_typed *t, const struct vxc_request *request)
 {
     struct vxc_request corrected = *request;
     struct vxc_buffer command = {0};
 
-    if (t->encodes || t->cli->quiet || !vxc_guard_is_interactive(t->cli) ||
-        vxc_typed_scan_of(request->operation) == 0 || !vxc_typed_resolve(t, &corrected) ||
-        !t->is_found) {
+    if (t->encodes || t->cli->quiet || !vxc_typed_guard_is_interactive(t->cli) ||
+        vxc_typed_scan_operation_for(request->operation) == 0 ||
+        !vxc_typed_resolve_stored_form(t, &corrected) || !t->is_found) {
         return;
     }
     if (!vxc_bytes_equal(request->key, corrected.key) ||
         !vxc_bytes_equal(request->expected, corrected.expected) ||
-        (!vxc_typed_stores(request->operation) &&
+        (!vxc_typed_is_storing_operation(request->operation) &&
          !vxc_bytes_equal(request->value, corrected.value))) {
         suggest_command(&command, t->cli, request, &corrected, false);
     }

@@ -10,38 +10,40 @@
 
 #include "tools/vxc/typed/typed.h"
 
-#define VXC_GUARD_REASON_SIZE 128u /* bytes */
+#define VXC_TYPED_GUARD_REASON_SIZE 128u /* bytes */
 
 /* Whether the command was typed on a terminal that also shows its messages. */
-bool vxc_guard_is_interactive(const struct vxc_cli *cli);
+bool vxc_typed_guard_is_interactive(const struct vxc_cli *cli);
 
 /* Whether Java could not decode the key or value that the request stores. Needs no lookup. */
-bool vxc_guard_is_unreadable(const struct vxc_request *write, char reason[VXC_GUARD_REASON_SIZE]);
+bool vxc_typed_guard_java_cannot_read(const struct vxc_request *write,
+                                      char reason[VXC_TYPED_GUARD_REASON_SIZE]);
 
 /* These return 0 if the write may proceed, or an exit status after a message. */
 
 /* Call before the request of a command. It may add VXC_REQUEST_WANT_OLD. *lost_ttl_ms is the TTL
  * that the write removes, or 0. */
-int vxc_guard_command(struct vxc_typed *typed, struct vxc_request *request, uint64_t *lost_ttl_ms);
+int vxc_typed_guard_check_command(struct vxc_typed *typed, struct vxc_request *request,
+                                  uint64_t *lost_ttl_ms);
 /* Call before a transaction, for each operation. `location` names it, such as "then[0]". */
-int vxc_guard_operation(struct vxc_typed *typed, const struct vxc_request *call,
-                        const char *location, uint64_t *lost_ttl_ms);
-/* Call before an import writes a line for which vxc_guard_is_unreadable() gave `reason`. Uses only
- * the operation and name of `write`. Even in a script, this check precedes the write. */
-int vxc_guard_line(struct vxc_typed *typed, const struct vxc_request *write, uint64_t line,
-                   const char *reason);
+int vxc_typed_guard_check_txn_operation(struct vxc_typed *typed, const struct vxc_request *call,
+                                        const char *location, uint64_t *lost_ttl_ms);
+/* Call before an import writes a line for which vxc_typed_guard_java_cannot_read() gave `reason`.
+ * Uses only the operation and name of `write`. Even in a script, this check precedes the write. */
+int vxc_typed_guard_check_import_line(struct vxc_typed *typed, const struct vxc_request *write,
+                                      uint64_t line, const char *reason);
 
 /* Call after `count` requests have taken effect. `old` is the value that a single write replaced;
  * otherwise its data is NULL. */
-void vxc_guard_written(struct vxc_typed *typed, const struct vxc_request *requests, size_t count,
-                       struct vxc_bytes old);
+void vxc_typed_guard_warn_after_writes(struct vxc_typed *typed, const struct vxc_request *requests,
+                                       size_t count, struct vxc_bytes old);
 
 /* Call after a write that was predicted to remove a TTL. If the TTL is gone, a message names the
  * option or field that would have kept it. */
-void vxc_guard_report_ttl(struct vxc_typed *typed, const struct vxc_request *write,
-                          uint64_t lost_ttl_ms, const char *option);
+void vxc_typed_guard_report_lost_ttl(struct vxc_typed *typed, const struct vxc_request *write,
+                                     uint64_t lost_ttl_ms, const char *option);
 
 /* Call after a command has found nothing. On a terminal, suggests the command that would match. */
-void vxc_guard_explain_miss(struct vxc_typed *typed, const struct vxc_request *request);
+void vxc_typed_guard_explain_not_found(struct vxc_typed *typed, const struct vxc_request *request);
 
 #endif

@@ -11,7 +11,7 @@
 
 static void append(struct vxc_buffer *out, struct vxc_slice bytes)
 {
-    (void)vxc_typed_check_memory(vxc_buffer_append(out, bytes.data, bytes.size));
+    (void)vxc_typed_ok_or_exit_on_oom(vxc_buffer_append(out, bytes.data, bytes.size));
 }
 
 static void put(struct vxc_buffer *out, const char *text)
@@ -32,7 +32,7 @@ static void put_base64(struct vxc_buffer *out, const char *name, struct vxc_slic
 {
     put_name(out, name, "64");
     put(out, "\"");
-    (void)vxc_typed_check_memory(vxc_base64_encode(out, bytes));
+    (void)vxc_typed_ok_or_exit_on_oom(vxc_base64_encode(out, bytes));
     put(out, "\"");
 }
 
@@ -42,12 +42,12 @@ static bool is_one_of(char tag, const char *tags)
 }
 
 /* For example, the JSON member "key64" belongs to "key". */
-static const char *field_of(struct vxc_slice name)
+static const char *key_or_value_field_of(struct vxc_slice name)
 {
     return vxc_slice_has_prefix(name, vxc_slice_of_string("key")) ? "key" : "value";
 }
 
-static bool is_field(struct vxc_slice name, const char *field, const char *suffix)
+static bool is_field_with_suffix(struct vxc_slice name, const char *field, const char *suffix)
 {
     char text[FIELD_NAME_SIZE];
 
@@ -73,33 +73,33 @@ static void put_text(struct vxc_buffer *out, struct vxc_slice stored, size_t siz
     if (value.problem != NULL && !vxc_value_is_json(&value)) {
         append(out, stored);
     } else {
-        (void)vxc_typed_check_memory(vxc_value_text(&value, size_max, out));
+        (void)vxc_typed_ok_or_exit_on_oom(vxc_value_text(&value, size_max, out));
     }
 }
 
-void vxc_show_text(struct vxc_buffer *out, struct vxc_slice stored)
+void vxc_typed_append_text(struct vxc_buffer *out, struct vxc_slice stored)
 {
     put_text(out, stored, SIZE_MAX);
 }
 
-void vxc_show_key(struct vxc_buffer *out, struct vxc_slice stored, const char *option)
+void vxc_typed_append_key(struct vxc_buffer *out, struct vxc_slice stored, const char *option)
 {
     const struct vxc_value key = vxc_value_parse(stored);
 
     if (key.tag == VXC_VALUE_UUID) {
-        vxc_show_text(out, stored);
+        vxc_typed_append_text(out, stored);
         return;
     }
     if (vxc_text_is_printable(stored) || key.problem != NULL) {
-        (void)vxc_typed_check_memory(vxc_text_escape(out, stored));
+        (void)vxc_typed_ok_or_exit_on_oom(vxc_text_escape(out, stored));
         return;
     }
     put(out, option);
     put(out, " ");
-    (void)vxc_typed_check_memory(vxc_base64_encode(out, stored));
+    (void)vxc_typed_ok_or_exit_on_oom(vxc_base64_encode(out, stored));
 }
 
-const char *vxc_show_type(struct vxc_slice stored, char name[VXC_VALUE_TYPE_SIZE])
+const char *vxc_typed_type_name(struct vxc_slice stored, char name[VXC_VALUE_TYPE_SIZE])
 {
     const struct vxc_value value = vxc_value_parse(stored);
 
@@ -109,15 +109,15 @@ const char *vxc_show_type(struct vxc_slice stored, char name[VXC_VALUE_TYPE_SIZE
 
 /* ---- JSON ---- */
 
-static void put_readable(struct vxc_buffer *out, const struct vxc_value *value,
-                         struct vxc_slice text)
+static void put_readable_json_value(struct vxc_buffer *out, const struct vxc_value *value,
+                                    struct vxc_slice text)
 {
     const bool is_token = value->problem == NULL && is_one_of(value->tag, NUMBER_TAGS "t");
 
     if ((is_token || vxc_value_is_json(value)) && vxc_value_json_kind(text) != 0) {
-        (void)vxc_typed_check_memory(vxc_value_json_write(text, false, out));
+        (void)vxc_typed_ok_or_exit_on_oom(vxc_value_json_write(text, false, out));
     } else {
-        (void)vxc_typed_check_memory(vxc_text_json_string(out, text));
+        (void)vxc_typed_ok_or_exit_on_oom(vxc_text_json_string(out, text));
     }
 }
 
@@ -126,74 +126,75 @@ static void put_type(struct vxc_buffer *out, const char *name, const struct vxc_
     char type[VXC_VALUE_TYPE_SIZE];
 
     put_name(out, name, "_type");
-    (void)vxc_typed_check_memory(
+    (void)vxc_typed_ok_or_exit_on_oom(
         vxc_text_json_string(out, vxc_slice_of_string(vxc_value_type(value, type))));
 }
 
-static void put_display(struct vxc_buffer *out, const char *name, const struct vxc_value *value)
+static void put_type_and_display_fields(struct vxc_buffer *out, const char *name,
+                                        const struct vxc_value *value)
 {
     struct vxc_buffer text = {0};
 
-    (void)vxc_typed_check_memory(vxc_value_text(value, SIZE_MAX, &text));
+    (void)vxc_typed_ok_or_exit_on_oom(vxc_value_text(value, SIZE_MAX, &text));
     put_type(out, name, value);
     put(out, ",");
     put_name(out, name, "_display");
-    put_readable(out, value, vxc_buffer_slice(&text));
+    put_readable_json_value(out, value, vxc_buffer_slice(&text));
     vxc_buffer_free(&text);
 }
 
-void vxc_show_members(struct vxc_buffer *out, const char *name, struct vxc_slice stored)
+void vxc_typed_append_json_fields(struct vxc_buffer *out, const char *name, struct vxc_slice stored)
 {
     const struct vxc_value value = vxc_value_parse(stored);
     struct vxc_buffer text = {0};
     struct vxc_buffer reencoded = {0};
 
-    (void)vxc_typed_check_memory(vxc_value_text(&value, SIZE_MAX, &text));
-    const bool is_reversible = vxc_typed_check_memory(vxc_value_encode(
+    (void)vxc_typed_ok_or_exit_on_oom(vxc_value_text(&value, SIZE_MAX, &text));
+    const bool is_reversible = vxc_typed_ok_or_exit_on_oom(vxc_value_encode(
                                    value.tag, vxc_buffer_slice(&text), false, &reencoded)) &&
                                vxc_slice_equal(vxc_buffer_slice(&reencoded), stored);
 
     if (is_reversible) {
         put_name(out, name, "");
-        put_readable(out, &value, vxc_buffer_slice(&text));
+        put_readable_json_value(out, &value, vxc_buffer_slice(&text));
         put(out, ",");
         put_type(out, name, &value);
     } else {
         put_base64(out, name, stored);
         put(out, ",");
-        put_display(out, name, &value);
+        put_type_and_display_fields(out, name, &value);
     }
     vxc_buffer_free(&text);
     vxc_buffer_free(&reencoded);
 }
 
-bool vxc_show_is_object(struct vxc_slice stored)
+bool vxc_typed_is_serialized_object(struct vxc_slice stored)
 {
     const struct vxc_value value = vxc_value_parse(stored);
 
     return value.problem == NULL ? is_one_of(value.tag, "koU") : vxc_value_is_json(&value);
 }
 
-void vxc_show_dump_row(struct vxc_buffer *out, struct vxc_slice row)
+void vxc_typed_append_dump_row(struct vxc_buffer *out, struct vxc_slice row)
 {
     struct vxc_buffer stored = {0};
     struct vxc_slice name, json;
 
     for (const char *separator = "{"; vxc_json_next(&row, &name, &json); separator = ",") {
-        const char *field = field_of(name);
+        const char *field = key_or_value_field_of(name);
         int rv = VXC_EINVAL;
 
         vxc_buffer_clear(&stored);
-        if (vxc_value_json_kind(json) == '"' && is_field(name, field, "64")) {
+        if (vxc_value_json_kind(json) == '"' && is_field_with_suffix(name, field, "64")) {
             rv = vxc_base64_decode(vxc_slice_trim(json, "\""), &stored);
-        } else if (vxc_value_json_kind(json) == '"' && is_field(name, field, "")) {
+        } else if (vxc_value_json_kind(json) == '"' && is_field_with_suffix(name, field, "")) {
             rv = vxc_value_json_unquote(json, &stored);
         }
         put(out, separator);
-        if (rv == VXC_OK && vxc_show_is_object(vxc_buffer_slice(&stored))) {
+        if (rv == VXC_OK && vxc_typed_is_serialized_object(vxc_buffer_slice(&stored))) {
             const struct vxc_value value = vxc_value_parse(vxc_buffer_slice(&stored));
 
-            put_display(out, field, &value);
+            put_type_and_display_fields(out, field, &value);
         } else {
             copy_member(out, name, json);
         }
@@ -202,12 +203,12 @@ void vxc_show_dump_row(struct vxc_buffer *out, struct vxc_slice row)
     vxc_buffer_free(&stored);
 }
 
-void vxc_show_column(struct vxc_out *out, struct vxc_slice stored)
+void vxc_typed_show_column(struct vxc_out *out, struct vxc_slice stored)
 {
     struct vxc_buffer text = {0};
 
     if (vxc_out_is_json(out)) {
-        vxc_show_members(&text, out->columns[out->column], stored);
+        vxc_typed_append_json_fields(&text, out->columns[out->column], stored);
         vxc_out_members(out, vxc_buffer_slice(&text));
     } else {
         const struct vxc_value value = vxc_value_parse(stored);
@@ -251,13 +252,13 @@ static bool encode_field(struct vxc_typed *t, struct vxc_slice line, const char 
     const bool is_key = field[0] == 'k';
     const struct vxc_slice named = vxc_json_member(line, is_key ? "key_type" : "value_type");
     const char implied = implied_tag(json);
-    const char shared = vxc_sample_tag(&t->sample, is_key);
+    const char shared = vxc_collection_sample_tag(&t->sample, is_key);
     char tag = (char)(is_key ? t->key_tag : t->value_tag);
     struct vxc_buffer string = {0};
     struct vxc_buffer stored = {0};
     bool is_encoded =
         json.data[0] != 'n' &&
-        (implied != 's' || vxc_typed_check_memory(vxc_value_json_unquote(json, &string)));
+        (implied != 's' || vxc_typed_ok_or_exit_on_oom(vxc_value_json_unquote(json, &string)));
     const struct vxc_slice text = implied == 's' ? vxc_buffer_slice(&string) : json;
 
     if (named.size > 0) {
@@ -272,9 +273,10 @@ static bool encode_field(struct vxc_typed *t, struct vxc_slice line, const char 
         tag = (char)(may_convert && shared != 0 ? shared : implied);
     }
     is_encoded =
-        is_encoded && vxc_typed_check_memory(vxc_value_encode(tag, text, is_element, &stored));
+        is_encoded && vxc_typed_ok_or_exit_on_oom(vxc_value_encode(tag, text, is_element, &stored));
     if (is_encoded) {
-        (void)vxc_typed_check_memory(vxc_text_json_member(out, field, vxc_buffer_slice(&stored)));
+        (void)vxc_typed_ok_or_exit_on_oom(
+            vxc_text_json_member(out, field, vxc_buffer_slice(&stored)));
     } else if (json.data[0] == 'n') {
         (void)snprintf(t->problem, sizeof t->problem, "\"%s\" is null, which Vert.x cannot store",
                        field);
@@ -296,8 +298,8 @@ static bool has_member(struct vxc_slice object, const char *name, const char *na
     return vxc_json_member(object, name).size > 0 || vxc_json_member(object, name64).size > 0;
 }
 
-bool vxc_show_encode_line(struct vxc_typed *t, bool is_map, struct vxc_slice line,
-                          struct vxc_buffer *out)
+bool vxc_typed_encode_import_line(struct vxc_typed *t, bool is_map, struct vxc_slice line,
+                                  struct vxc_buffer *out)
 {
     struct vxc_buffer compact = {0};
     struct vxc_slice name, json;
@@ -308,18 +310,19 @@ bool vxc_show_encode_line(struct vxc_typed *t, bool is_map, struct vxc_slice lin
         append(out, line);
         return true;
     }
-    (void)vxc_typed_check_memory(vxc_value_json_write(line, false, &compact));
+    (void)vxc_typed_ok_or_exit_on_oom(vxc_value_json_write(line, false, &compact));
     line = vxc_buffer_slice(&compact);
     is_map = is_map || has_member(line, "map", "map64");
     put(out, "{");
     for (struct vxc_slice rest = line; is_encoded && vxc_json_next(&rest, &name, &json);) {
-        const char *field = field_of(name);
+        const char *field = key_or_value_field_of(name);
 
-        if (is_field(name, field, "_type") || is_field(name, field, "_display")) {
+        if (is_field_with_suffix(name, field, "_type") ||
+            is_field_with_suffix(name, field, "_display")) {
             continue;
         }
         put(out, out->size > 1 ? "," : "");
-        if (is_field(name, field, "")) {
+        if (is_field_with_suffix(name, field, "")) {
             is_encoded = encode_field(t, line, field, json, !is_map, out);
         } else {
             copy_member(out, name, json);

@@ -23,7 +23,7 @@ enum {
     EXPIRY_SIZE = 8,                 /* bytes in front of a value of VXC_ROWS_TIMED_ENTRIES */
 };
 
-bool vxc_typed_check_memory(int rv)
+bool vxc_typed_ok_or_exit_on_oom(int rv)
 {
     if (rv == VXC_ENOMEM) {
         vxc_fatal("out of memory while converting a key or value");
@@ -87,7 +87,7 @@ void vxc_typed_deinit(struct vxc_typed *t)
 
 /* ---- lookups ---- */
 
-int vxc_typed_scan_of(int operation)
+int vxc_typed_scan_operation_for(int operation)
 {
     switch (vxc_op_info(vxc_message_op((uint16_t)operation))->object) {
     case VXC_OBJECT_MAP:
@@ -101,9 +101,9 @@ int vxc_typed_scan_of(int operation)
     }
 }
 
-bool vxc_typed_stores(int operation)
+bool vxc_typed_is_storing_operation(int operation)
 {
-    return vxc_typed_scan_of(operation) != 0 &&
+    return vxc_typed_scan_operation_for(operation) != 0 &&
            vxc_op_has_effect(vxc_message_op((uint16_t)operation), VXC_EFFECTS_STORE);
 }
 
@@ -113,7 +113,7 @@ static bool look_up(struct vxc_typed *t, struct vxc_request request, bool is_req
     struct vxc_cli *cli = t->cli;
 
     if (!t->has_failed) {
-        t->status = vxc_cli_client(cli);
+        t->status = vxc_cli_ensure_client(cli);
         t->has_failed = t->status != 0;
     }
     if (t->has_failed) {
@@ -132,12 +132,13 @@ static bool look_up(struct vxc_typed *t, struct vxc_request request, bool is_req
 }
 
 /* Whether `write` stored this row. `value` has NULL data in a scan of keys. */
-static bool is_written(const struct vxc_request *scan, struct vxc_bytes key, struct vxc_bytes value,
-                       const struct vxc_request *write)
+static bool is_row_stored_by_write(const struct vxc_request *scan, struct vxc_bytes key,
+                                   struct vxc_bytes value, const struct vxc_request *write)
 {
     const bool is_set = scan->operation == VXC_CALL_SET_SCAN;
 
-    return vxc_typed_stores(write->operation) && vxc_bytes_equal(write->name, scan->name) &&
+    return vxc_typed_is_storing_operation(write->operation) &&
+           vxc_bytes_equal(write->name, scan->name) &&
            vxc_bytes_equal(is_set ? write->value : write->key, key) &&
            (value.data == NULL || vxc_bytes_equal(write->value, value));
 }
@@ -146,7 +147,7 @@ static bool is_written(const struct vxc_request *scan, struct vxc_bytes key, str
 static bool read_sample(struct vxc_typed *t, struct vxc_request scan,
                         const struct vxc_request *written, size_t count)
 {
-    struct vxc_sample *s = &t->sample;
+    struct vxc_collection_sample *s = &t->sample;
     struct vxc_bytes first, second;
     bool has_valid_key = false;
     unsigned valid = 0;
@@ -164,7 +165,7 @@ static bool read_sample(struct vxc_typed *t, struct vxc_request scan,
         bool is_own = false;
 
         for (size_t i = 0; i < count && !is_own; i++) {
-            is_own = is_written(&scan, first, second, &written[i]);
+            is_own = is_row_stored_by_write(&scan, first, second, &written[i]);
         }
         s->rows += !is_own;
         has_valid_key = has_valid_key || key.problem == NULL;
@@ -178,19 +179,21 @@ static bool read_sample(struct vxc_typed *t, struct vxc_request scan,
     return has_valid_key;
 }
 
-const struct vxc_sample *vxc_typed_sample(struct vxc_typed *t, const struct vxc_request *request,
-                                          const struct vxc_request *written, size_t count)
+const struct vxc_collection_sample *vxc_typed_sample(struct vxc_typed *t,
+                                                     const struct vxc_request *request,
+                                                     const struct vxc_request *written,
+                                                     size_t count)
 {
-    struct vxc_request scan = vxc_request(vxc_typed_scan_of(request->operation));
-    struct vxc_sample *s = &t->sample;
+    struct vxc_request scan = vxc_request(vxc_typed_scan_operation_for(request->operation));
+    struct vxc_collection_sample *s = &t->sample;
 
     if (s->scan == scan.operation &&
         vxc_slice_equal(vxc_buffer_slice(&s->name), vxc_slice_of(request->name))) {
         return s;
     }
     vxc_buffer_free(&s->name);
-    *s = (struct vxc_sample){.scan = scan.operation};
-    (void)vxc_typed_check_memory(
+    *s = (struct vxc_collection_sample){.scan = scan.operation};
+    (void)vxc_typed_ok_or_exit_on_oom(
         vxc_buffer_append(&s->name, request->name.data, request->name.size));
     scan.name = request->name;
     /* Keys are sampled first, so that a script never fetches the large values of non-Vert.x
@@ -203,7 +206,7 @@ const struct vxc_sample *vxc_typed_sample(struct vxc_typed *t, const struct vxc_
     return s;
 }
 
-char vxc_sample_tag(const struct vxc_sample *sample, bool for_keys)
+char vxc_collection_sample_tag(const struct vxc_collection_sample *sample, bool for_keys)
 {
     const char tag = (char)(for_keys ? sample->key_tag : sample->value_tag);
 
@@ -248,7 +251,7 @@ static bool find_expiry(struct vxc_typed *t, const struct vxc_request *request,
     return is_found;
 }
 
-bool vxc_typed_ttl(struct vxc_typed *t, const struct vxc_request *request, uint64_t *ttl_ms)
+bool vxc_typed_read_ttl(struct vxc_typed *t, const struct vxc_request *request, uint64_t *ttl_ms)
 {
     uint64_t expires_ms = 0;
     const bool is_found = find_expiry(t, request, &expires_ms);
@@ -298,11 +301,12 @@ static bool encode_as(struct vxc_typed *t, const struct argument *a, char tag,
 {
     struct vxc_buffer encoded = {0};
 
-    if (!vxc_typed_check_memory(vxc_value_encode(tag, text, a->is_element, &encoded))) {
+    if (!vxc_typed_ok_or_exit_on_oom(vxc_value_encode(tag, text, a->is_element, &encoded))) {
         vxc_buffer_free(&encoded);
         return false;
     }
-    (void)vxc_typed_check_memory(vxc_buffer_append(&t->owned, &encoded.data, sizeof encoded.data));
+    (void)vxc_typed_ok_or_exit_on_oom(
+        vxc_buffer_append(&t->owned, &encoded.data, sizeof encoded.data));
     *a->bytes = vxc_bytes(encoded.data, encoded.size);
     return true;
 }
@@ -313,23 +317,24 @@ static bool encode_as_requested(struct vxc_typed *t, const struct argument *a)
            set_problem(t, "the %s is not a valid %s", a->noun, vxc_value_tag_name(a->tag));
 }
 
-static bool is_written_by_java_only(char tag)
+static bool is_java_only_type(char tag)
 {
     return tag == 'k' || tag == 'o';
 }
 
 /* Encodes an argument that has no existing counterpart. An application usually declares one key
  * type and one value type, so a write never introduces another implicitly. */
-static bool encode_new(struct vxc_typed *t, const struct vxc_request *request,
-                       const struct argument *a)
+static bool encode_with_inferred_type(struct vxc_typed *t, const struct vxc_request *request,
+                                      const struct argument *a)
 {
     const struct vxc_slice text = vxc_slice_of(*a->bytes);
     const struct vxc_value given = vxc_value_parse(text);
-    const struct vxc_sample *sample = vxc_typed_sample(t, request, NULL, 0);
-    const bool is_stored = vxc_typed_stores(request->operation) && a->bytes != &request->expected;
+    const struct vxc_collection_sample *sample = vxc_typed_sample(t, request, NULL, 0);
+    const bool is_stored =
+        vxc_typed_is_storing_operation(request->operation) && a->bytes != &request->expected;
     const int first = text.size > 0 ? text.data[0] : 0;
     const char json = (char)(first == '{' ? 'j' : first == '[' ? 'a' : 0);
-    const char shared = vxc_sample_tag(sample, a->is_key);
+    const char shared = vxc_collection_sample_tag(sample, a->is_key);
 
     if (!t->encodes && given.tag != 0 && shared != 's') {
         /* the argument has a type tag but an invalid payload: no correction can be suggested */
@@ -338,7 +343,7 @@ static bool encode_new(struct vxc_typed *t, const struct vxc_request *request,
     if (encode_as(t, a, (char)(shared != 0 ? shared : json), text)) {
         return true;
     }
-    if (is_stored && is_written_by_java_only(shared)) {
+    if (is_stored && is_java_only_type(shared)) {
         return set_problem(t, "the other %ss are objects that only Java can write" OTHER_TYPE,
                            a->noun);
     }
@@ -352,10 +357,10 @@ static bool encode_new(struct vxc_typed *t, const struct vxc_request *request,
 }
 
 /* Whether the collection has `bytes` as this argument. The key is resolved before the value. */
-static bool exists(struct vxc_typed *t, const struct vxc_request *request, const struct argument *a,
-                   struct vxc_slice bytes)
+static bool collection_contains(struct vxc_typed *t, const struct vxc_request *request,
+                                const struct argument *a, struct vxc_slice bytes)
 {
-    const int scan = vxc_typed_scan_of(request->operation);
+    const int scan = vxc_typed_scan_operation_for(request->operation);
     struct vxc_request contains =
         vxc_request(scan == VXC_CALL_MAP_SCAN   ? VXC_CALL_MAP_CONTAINS
                     : scan == VXC_CALL_SET_SCAN ? VXC_CALL_SET_CONTAINS
@@ -370,15 +375,16 @@ static bool exists(struct vxc_typed *t, const struct vxc_request *request, const
 }
 
 /* Finds up to two tags under which the text exists. */
-static void find_tags(struct vxc_typed *t, const struct vxc_request *request,
-                      const struct argument *a, struct vxc_slice text, char tags[2])
+static void find_existing_type_tags(struct vxc_typed *t, const struct vxc_request *request,
+                                    const struct argument *a, struct vxc_slice text, char tags[2])
 {
     struct vxc_buffer candidate = {0};
     unsigned position = 0;
 
     tags[0] = tags[1] = 0;
-    while (tags[1] == 0 && vxc_value_next_key(text, a->is_element, &position, &candidate)) {
-        if (exists(t, request, a, vxc_buffer_slice(&candidate))) {
+    while (tags[1] == 0 &&
+           vxc_value_next_candidate_key(text, a->is_element, &position, &candidate)) {
+        if (collection_contains(t, request, a, vxc_buffer_slice(&candidate))) {
             tags[tags[0] != 0] = vxc_value_parse(vxc_buffer_slice(&candidate)).tag;
         }
     }
@@ -386,8 +392,8 @@ static void find_tags(struct vxc_typed *t, const struct vxc_request *request,
 }
 
 /* Resolves a key or an element, which the server matches by its exact bytes. */
-static bool resolve_identity(struct vxc_typed *t, const struct vxc_request *request,
-                             const struct argument *a)
+static bool resolve_key_or_element(struct vxc_typed *t, const struct vxc_request *request,
+                                   const struct argument *a)
 {
     const struct vxc_slice bytes = vxc_slice_of(*a->bytes);
     const struct vxc_value given = vxc_value_parse(bytes);
@@ -398,11 +404,12 @@ static bool resolve_identity(struct vxc_typed *t, const struct vxc_request *requ
     if (a->tag != 0) {
         return encode_as_requested(t, a);
     }
-    if ((given.problem == NULL || t->accepts_untagged) && exists(t, request, a, bytes)) {
+    if ((given.problem == NULL || t->accepts_untagged) &&
+        collection_contains(t, request, a, bytes)) {
         return true;
     }
     if (!is_stored_form || strchr(VXC_TYPED_BINARY_TAGS, given.tag) == NULL) {
-        find_tags(t, request, a, text, tags);
+        find_existing_type_tags(t, request, a, text, tags);
     }
     t->other_tag = (char)(a->is_key ? tags[1] : t->other_tag);
     if (tags[1] != 0 && t->encodes) {
@@ -419,7 +426,7 @@ static bool resolve_identity(struct vxc_typed *t, const struct vxc_request *requ
         (void)(strchr("lihyja", given.tag) != NULL && encode_as(t, a, given.tag, text));
         return true;
     }
-    return encode_new(t, request, a);
+    return encode_with_inferred_type(t, request, a);
 }
 
 /* Resolves the new or expected value of a map entry. `current` has NULL data if the entry is
@@ -438,7 +445,7 @@ static bool resolve_value(struct vxc_typed *t, const struct vxc_request *request
         return true;
     }
     if (old.problem != NULL) {
-        return encode_new(t, request, a);
+        return encode_with_inferred_type(t, request, a);
     }
     if (encode_as(t, a, (char)(old.tag == 'u' ? 's' : old.tag), text)) {
         return true;
@@ -446,11 +453,11 @@ static bool resolve_value(struct vxc_typed *t, const struct vxc_request *request
     if (a->bytes == &request->expected) {
         /* the expected value does not fit the current value's type, so the comparison will fail, as
          * it should */
-        return encode_new(t, request, a);
+        return encode_with_inferred_type(t, request, a);
     }
     return set_problem(
         t,
-        is_written_by_java_only(old.tag)
+        is_java_only_type(old.tag)
             ? "the current value has the type %s, which only Java can write" OTHER_TYPE
             : "the value is not a valid %s, unlike the current one" OTHER_TYPE,
         vxc_value_type(&old, type));
@@ -480,9 +487,9 @@ static bool resolve_values(struct vxc_typed *t, struct vxc_request *request)
     return is_resolved;
 }
 
-bool vxc_typed_resolve(struct vxc_typed *t, struct vxc_request *request)
+bool vxc_typed_resolve_stored_form(struct vxc_typed *t, struct vxc_request *request)
 {
-    const int scan = vxc_typed_scan_of(request->operation);
+    const int scan = vxc_typed_scan_operation_for(request->operation);
     const struct argument key = {"key", &request->key, t->key_tag, scan != VXC_CALL_MAP_SCAN, true};
     const struct argument element = {"value", &request->value, t->value_tag, true, false};
     bool is_resolved = true;
@@ -491,19 +498,19 @@ bool vxc_typed_resolve(struct vxc_typed *t, struct vxc_request *request)
     t->other_tag = 0;
     t->problem[0] = '\0';
     if (scan != 0 && request->key.data != NULL) {
-        is_resolved = resolve_identity(t, request, &key);
+        is_resolved = resolve_key_or_element(t, request, &key);
     }
     if (is_resolved && scan != 0 &&
         (request->value.data != NULL || request->expected.data != NULL)) {
         is_resolved = scan == VXC_CALL_MAP_SCAN ? resolve_values(t, request)
-                                                : resolve_identity(t, request, &element);
+                                                : resolve_key_or_element(t, request, &element);
     }
     return is_resolved && !t->has_failed;
 }
 
 int vxc_typed_encode(struct vxc_typed *t, struct vxc_request *request, const char *location)
 {
-    if (!t->encodes || vxc_typed_resolve(t, request)) {
+    if (!t->encodes || vxc_typed_resolve_stored_form(t, request)) {
         return 0;
     }
     return t->status != 0 ? t->status

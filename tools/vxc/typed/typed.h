@@ -16,7 +16,7 @@
 #define VXC_TYPED_BINARY_TAGS "uckoU" /* the types whose payload is not their text */
 
 /* The encoding inferred from a collection's first entries. */
-struct vxc_sample {
+struct vxc_collection_sample {
     int scan;               /* the scan operation; 0 = not sampled yet */
     struct vxc_buffer name; /* of the collection */
     unsigned rows;
@@ -26,7 +26,7 @@ struct vxc_sample {
 };
 
 /* The type that the keys, or the values, of a tagged collection share; 0 if there is none. */
-char vxc_sample_tag(const struct vxc_sample *sample, bool for_keys);
+char vxc_collection_sample_tag(const struct vxc_collection_sample *sample, bool for_keys);
 
 struct vxc_typed {
     struct vxc_cli *cli;
@@ -41,7 +41,7 @@ struct vxc_typed {
     bool is_found;     /* the last resolved request matches an existing entry */
     char other_tag;    /* tag of a second key with the same text; 0 = none */
     char problem[256]; /* why the last request could not be resolved */
-    struct vxc_sample sample;
+    struct vxc_collection_sample sample;
 
     /* private */
     struct vxc_reply reply;
@@ -54,30 +54,32 @@ int vxc_typed_init(struct vxc_typed *typed, struct vxc_cli *cli, bool has_key, b
 void vxc_typed_deinit(struct vxc_typed *typed);
 
 /* The scan operation for the collection type that `operation` works on; 0 if there is none. */
-int vxc_typed_scan_of(int operation);
+int vxc_typed_scan_operation_for(int operation);
 /* Whether the operation stores a key or value in a map, set or multimap. */
-bool vxc_typed_stores(int operation);
+bool vxc_typed_is_storing_operation(int operation);
 
 /* Samples a request's collection, unless it was just sampled. Skips rows that match one of the
  * `count` requests in `written`. The sample is empty if the lookup fails. */
-const struct vxc_sample *vxc_typed_sample(struct vxc_typed *typed,
-                                          const struct vxc_request *request,
-                                          const struct vxc_request *written, size_t count);
+const struct vxc_collection_sample *vxc_typed_sample(struct vxc_typed *typed,
+                                                     const struct vxc_request *request,
+                                                     const struct vxc_request *written,
+                                                     size_t count);
 
 /* Replaces a request's key, value and expected value with their stored forms, valid until deinit.
  * Each takes its type from --type, else the existing entry, else the sample, else its first
  * character (JsonObject, JsonArray or String). Returns false and sets `problem` if one does not fit
  * its type. */
-bool vxc_typed_resolve(struct vxc_typed *typed, struct vxc_request *request);
-/* Calls vxc_typed_resolve() if --type is given. Returns 0, or an exit status after a message.
- * `location` is the position in a transaction, such as "then[0]", or "". */
+bool vxc_typed_resolve_stored_form(struct vxc_typed *typed, struct vxc_request *request);
+/* Calls vxc_typed_resolve_stored_form() if --type is given. Returns 0, or an exit status after a
+ * message. `location` is the position in a transaction, such as "then[0]", or "". */
 int vxc_typed_encode(struct vxc_typed *typed, struct vxc_request *request, const char *location);
 
 /* Reads a map entry's remaining TTL (0 = none). Returns false if the entry is absent, the lookup
  * fails or the server is too old. Prints nothing. */
-bool vxc_typed_ttl(struct vxc_typed *typed, const struct vxc_request *request, uint64_t *ttl_ms);
+bool vxc_typed_read_ttl(struct vxc_typed *typed, const struct vxc_request *request,
+                        uint64_t *ttl_ms);
 
 /* Exits the process on VXC_ENOMEM. Returns whether `rv` is VXC_OK. */
-bool vxc_typed_check_memory(int rv);
+bool vxc_typed_ok_or_exit_on_oom(int rv);
 
 #endif

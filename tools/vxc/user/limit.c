@@ -14,7 +14,7 @@
 #include <string.h>
 
 /* Checked here, because an older primary would only report an unknown request. */
-static int require_format(struct vxc_cli *cli)
+static int require_format_with_limits(struct vxc_cli *cli)
 {
     uint64_t format = 0;
     const int rv = vxc_cli_status_number(cli, "state_format", &format);
@@ -28,14 +28,14 @@ static int require_format(struct vxc_cli *cli)
  * namespace of -n could create it. */
 static void ignore_namespace_option(struct vxc_cli *cli)
 {
-    if (vxc_cli_explicit(cli, VXC_OPTION_NAMESPACE) != NULL) {
+    if (vxc_cli_explicit_option(cli, VXC_OPTION_NAMESPACE) != NULL) {
         vxc_cli_print_message(cli,
                               "--namespace is ignored: the limit applies to the argument NAME");
     }
     cli->value[VXC_OPTION_NAMESPACE] = NULL;
 }
 
-static int read_subject(struct vxc_cli *cli, struct vxc_request *request)
+static int parse_resource_and_name(struct vxc_cli *cli, struct vxc_request *request)
 {
     enum vxc_resource resource = VXC_RESOURCE_NAMESPACE_BYTES;
 
@@ -78,10 +78,10 @@ static int run_set(struct vxc_cli *cli)
 {
     struct vxc_request request = {0};
     struct vxc_reply reply;
-    int rv = read_subject(cli, &request);
+    int rv = parse_resource_and_name(cli, &request);
 
     rv = rv != 0 ? rv : read_limit(cli, &request);
-    rv = rv != 0 ? rv : require_format(cli);
+    rv = rv != 0 ? rv : require_format_with_limits(cli);
     rv = rv != 0 ? rv : vxc_cli_call(cli, &request, &reply);
     if (rv != 0) {
         return rv;
@@ -96,7 +96,7 @@ static int run_set(struct vxc_cli *cli)
                               ": nothing is removed, but growth is rejected",
                               reply.number, request.number);
     }
-    vxc_cli_show_done(cli, &reply);
+    vxc_cli_show_write_index(cli, &reply);
     return VXC_EXIT_DONE;
 }
 
@@ -104,9 +104,9 @@ static int run_remove(struct vxc_cli *cli)
 {
     struct vxc_request request = {0};
     struct vxc_reply reply;
-    int rv = read_subject(cli, &request);
+    int rv = parse_resource_and_name(cli, &request);
 
-    rv = rv != 0 ? rv : require_format(cli);
+    rv = rv != 0 ? rv : require_format_with_limits(cli);
     rv = rv != 0 ? rv : vxc_cli_call(cli, &request, &reply);
     if (rv != 0) {
         return rv;
@@ -114,7 +114,7 @@ static int run_remove(struct vxc_cli *cli)
     if (!reply.found) {
         return vxc_cli_fail(cli, VXC_EXIT_FALSE, "no such limit (see vxc limit list)");
     }
-    vxc_cli_show_done(cli, &reply);
+    vxc_cli_show_write_index(cli, &reply);
     return VXC_EXIT_DONE;
 }
 
@@ -147,13 +147,13 @@ static int run_list(struct vxc_cli *cli)
     int rv;
 
     cli->value[VXC_OPTION_NAMESPACE] = vxc_namespace_filter(cli);
-    rv = vxc_namespace_require(cli, &namespace_missing);
-    rv = rv != 0 || namespace_missing ? rv : require_format(cli);
+    rv = vxc_namespace_require_visible(cli, &namespace_missing);
+    rv = rv != 0 || namespace_missing ? rv : require_format_with_limits(cli);
     if (rv != 0 || namespace_missing) {
         return rv != 0 ? rv : VXC_EXIT_FALSE;
     }
     vxc_out_begin(&cli->out, columns);
-    rv = vxc_cli_pages(cli, &request, on_limit);
+    rv = vxc_cli_for_each_row(cli, &request, on_limit);
     if (rv == 0 || cli->out.rows > 0) {
         vxc_out_end(&cli->out);
     }

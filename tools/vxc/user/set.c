@@ -13,7 +13,7 @@
 #include <string.h>
 
 /* The buffers are item sequences (u32 size + bytes each) without a count. */
-struct change {
+struct user_change {
     struct vxc_cli *cli;
     uint32_t flags; /* enum vxc_user_set_flags */
     struct vxc_buffer grants, certificates;
@@ -43,7 +43,7 @@ static bool contains(const struct vxc_buffer *items, struct vxc_slice wanted)
     return false;
 }
 
-static int put_once(struct vxc_buffer *items, struct vxc_slice item)
+static int put_if_absent(struct vxc_buffer *items, struct vxc_slice item)
 {
     return contains(items, item) ? 0 : vxc_buffer_put_bytes(items, item);
 }
@@ -56,7 +56,7 @@ static int put_difference(struct vxc_buffer *out, const struct vxc_buffer *from,
     int rv = 0;
 
     while (rv == 0 && next_item(&rest, &item)) {
-        rv = contains(except, item) ? 0 : put_once(out, item);
+        rv = contains(except, item) ? 0 : put_if_absent(out, item);
     }
     return rv;
 }
@@ -91,7 +91,7 @@ static const char *grants_text(const struct vxc_buffer *grants, struct vxc_buffe
     return rv != 0 ? "(cannot be shown)" : grants->size == 0 ? "none" : (const char *)out->data;
 }
 
-static int fail_on_error(const struct change *c, int code)
+static int fail_on_error(const struct user_change *c, int code)
 {
     return code == 0 ? 0 : vxc_cli_fail_code(c->cli, code, "");
 }
@@ -116,7 +116,7 @@ static void warn_of_likely_mistake(const char *grant)
     }
 }
 
-static int read_grant(struct change *c, const struct vxc_given_option *option,
+static int read_grant(struct user_change *c, const struct vxc_given_option *option,
                       struct vxc_buffer *to, const struct vxc_buffer *opposite)
 {
     struct vxc_buffer item = {0};
@@ -135,13 +135,13 @@ static int read_grant(struct change *c, const struct vxc_given_option *option,
         if (option->id != VXC_OPTION_REMOVE_GRANT) {
             warn_of_likely_mistake(option->value);
         }
-        rv = fail_on_error(c, rv != 0 ? rv : put_once(to, vxc_buffer_slice(&item)));
+        rv = fail_on_error(c, rv != 0 ? rv : put_if_absent(to, vxc_buffer_slice(&item)));
     }
     vxc_buffer_free(&item);
     return rv;
 }
 
-static int read_certificate(struct change *c, const char *name)
+static int read_certificate(struct user_change *c, const char *name)
 {
     if (!vxc_certificate_name_is_valid(vxc_slice_of_string(name))) {
         return vxc_cli_fail(c->cli, VXC_EXIT_USAGE,
@@ -149,10 +149,10 @@ static int read_certificate(struct change *c, const char *name)
                             "letters, digits and -_.@:/, with an optional *. in front",
                             name);
     }
-    return fail_on_error(c, put_once(&c->certificates, vxc_slice_of_string(name)));
+    return fail_on_error(c, put_if_absent(&c->certificates, vxc_slice_of_string(name)));
 }
 
-static int read_output(struct change *c, const char *path)
+static int init_token_output_file(struct user_change *c, const char *path)
 {
     struct vxc_error err = {0};
 
@@ -180,12 +180,12 @@ static int read_output(struct change *c, const char *path)
     return status;
 }
 
-static bool is_edit(const struct change *c)
+static bool adds_or_removes_grants(const struct user_change *c)
 {
     return c->added.size > 0 || c->removed.size > 0;
 }
 
-static int read_options(struct change *c)
+static int read_options(struct user_change *c)
 {
     const struct vxc_cli *cli = c->cli;
     const char *output = cli->value[VXC_OPTION_TOKEN_OUT];
@@ -208,17 +208,17 @@ static int read_options(struct change *c)
             rv = read_certificate(c, o->value);
         }
     }
-    if (rv == 0 && is_edit(c) && c->grants.size > 0) {
+    if (rv == 0 && adds_or_removes_grants(c) && c->grants.size > 0) {
         return vxc_cli_fail(cli, VXC_EXIT_USAGE,
                             "--grant replaces all grants and cannot be combined with --add-grant "
                             "or --remove-grant");
     }
-    if (rv == 0 && is_edit(c) && vxc_cli_has(cli, VXC_OPTION_CREATE)) {
+    if (rv == 0 && adds_or_removes_grants(c) && vxc_cli_has(cli, VXC_OPTION_CREATE)) {
         return vxc_cli_fail(cli, VXC_EXIT_USAGE,
                             "--create cannot be combined with --add-grant or --remove-grant; "
                             "list all grants with --grant");
     }
-    return rv != 0 || output == NULL ? rv : read_output(c, output);
+    return rv != 0 || output == NULL ? rv : init_token_output_file(c, output);
 }
 
 /* ---- requests: these print nothing and return VXC_E* codes ---- */
@@ -253,7 +253,7 @@ static int find_user(struct vxc_cli *cli, struct vxc_msg_user_info *info)
     return VXC_ENOTFOUND;
 }
 
-static int read_user(struct change *c)
+static int read_user(struct user_change *c)
 {
     struct vxc_msg_user_info info;
     const int rv = find_user(c->cli, &info);
@@ -268,7 +268,7 @@ static int read_user(struct change *c)
                : vxc_buffer_append(&c->before, info.grants.raw.data, info.grants.raw.size);
 }
 
-static int send_change(struct change *c)
+static int send_change(struct user_change *c)
 {
     struct vxc_request request = vxc_request(VXC_CALL_USER_SET);
     struct vxc_buffer grants = {0}, certificates = {0};
@@ -284,7 +284,7 @@ static int send_change(struct change *c)
     request.key = vxc_bytes(grants.data, grants.size);
     request.value = vxc_bytes(tokens, c->has_token ? sizeof tokens : 0);
     request.expected = vxc_bytes(certificates.data, certificates.size);
-    request.expected_number = is_edit(c) ? (int64_t)c->index : 0;
+    request.expected_number = adds_or_removes_grants(c) ? (int64_t)c->index : 0;
     vxc_reply_free(&c->cli->last_reply);
     rv = rv != 0 ? rv : vxc_client_call(c->cli->client, &request, &c->cli->last_reply);
     vxc_buffer_free(&grants);
@@ -294,7 +294,7 @@ static int send_change(struct change *c)
 
 /* Applies the edit to the current grants and retries on a conflict, so that it never undoes a
  * concurrent change. */
-static int send_edit(struct change *c)
+static int send_grant_edit(struct user_change *c)
 {
     const uint64_t deadline_ms = vxc_clock_now_ms() + c->cli->timeout_ms;
 
@@ -324,7 +324,7 @@ static int send_edit(struct change *c)
 
 /* ---- the command ---- */
 
-static int fail_request(const struct change *c, int code)
+static int fail_request(const struct user_change *c, int code)
 {
     const char *text = c->cli->last_reply.code == code ? c->cli->last_reply.message : NULL;
 
@@ -334,7 +334,7 @@ static int fail_request(const struct change *c, int code)
     return vxc_cli_fail_code(c->cli, code, text != NULL ? text : "");
 }
 
-static int check_edit(struct change *c)
+static int check_grant_edit(struct user_change *c)
 {
     struct vxc_buffer missing = {0}, texts[2] = {{0}, {0}};
     uint64_t format = 0;
@@ -359,10 +359,10 @@ static int check_edit(struct change *c)
 }
 
 /* Does everything that can fail before the token file is written. */
-static int connect_and_check(struct change *c)
+static int connect_and_check(struct user_change *c)
 {
     struct vxc_cli *cli = c->cli;
-    int rv = vxc_user_client(cli);
+    int rv = vxc_user_create_client(cli);
 
     if (rv != 0) {
         return rv;
@@ -372,8 +372,8 @@ static int connect_and_check(struct change *c)
         return rv == 0 ? 0 : vxc_cli_fail_code(cli, rv, vxc_client_message(cli->client));
     }
     rv = read_user(c);
-    if (is_edit(c)) {
-        return rv != 0 ? fail_request(c, rv) : check_edit(c);
+    if (adds_or_removes_grants(c)) {
+        return rv != 0 ? fail_request(c, rv) : check_grant_edit(c);
     }
     if (rv == VXC_ENOTFOUND && (c->flags & VXC_USER_MUST_EXIST) == 0) {
         return 0;
@@ -383,31 +383,33 @@ static int connect_and_check(struct change *c)
 }
 
 /* Appends the grants of `c->grants` that still cover `removed`. */
-static int put_covering(const struct change *c, struct vxc_slice removed, struct vxc_buffer *out)
+static int put_covering_grants(const struct user_change *c, struct vxc_slice removed,
+                               struct vxc_buffer *out)
 {
     struct vxc_slice rest = vxc_buffer_slice(&c->grants), item;
     int rv = 0;
 
     while (rv == 0 && next_item(&rest, &item)) {
-        rv = vxc_grant_covers(item, removed) ? put_once(out, item) : 0;
+        rv = vxc_grant_covers(item, removed) ? put_if_absent(out, item) : 0;
     }
     return rv;
 }
 
-static int report_grants(const struct change *c)
+static int report_grants(const struct user_change *c)
 {
     struct vxc_slice rest = vxc_buffer_slice(&c->removed), item;
     struct vxc_buffer grants = {0}, text = {0};
-    int rv = is_edit(c) ? 0 : put_difference(&grants, &c->before, &c->grants);
+    int rv = adds_or_removes_grants(c) ? 0 : put_difference(&grants, &c->before, &c->grants);
 
     while (rv == 0 && next_item(&rest, &item)) {
-        rv = put_covering(c, item, &grants);
+        rv = put_covering_grants(c, item, &grants);
     }
     if (rv == 0 && grants.size > 0) {
         vxc_cli_print_message(
             c->cli,
-            is_edit(c) ? "the removed permission is still granted by: %s"
-                       : "dropped grants: %s (--grant replaces all; --add-grant keeps them)",
+            adds_or_removes_grants(c)
+                ? "the removed permission is still granted by: %s"
+                : "dropped grants: %s (--grant replaces all; --add-grant keeps them)",
             grants_text(&grants, &text));
     }
     vxc_buffer_free(&grants);
@@ -416,11 +418,11 @@ static int report_grants(const struct change *c)
 }
 
 /* Reports whether --token-file was taken as the caller's token or as the output file. */
-static void report_token(const struct change *c)
+static void report_token(const struct user_change *c)
 {
     const struct vxc_cli *cli = c->cli;
-    const bool is_ambiguous = vxc_cli_explicit(cli, VXC_OPTION_TOKEN_FILE) != NULL &&
-                              !vxc_cli_has(cli, VXC_OPTION_TOKEN_OUT) && !is_edit(c);
+    const bool is_ambiguous = vxc_cli_explicit_option(cli, VXC_OPTION_TOKEN_FILE) != NULL &&
+                              !vxc_cli_has(cli, VXC_OPTION_TOKEN_OUT) && !adds_or_removes_grants(c);
 
     if (is_ambiguous && !c->has_token) {
         vxc_cli_print_message(cli,
@@ -431,7 +433,7 @@ static void report_token(const struct change *c)
     }
 }
 
-static int fail_change(const struct change *c, int code)
+static int fail_change(const struct user_change *c, int code)
 {
     const bool may_be_applied = code == VXC_EUNKNOWN || code == VXC_ETIMEOUT;
     const int status = fail_request(c, code);
@@ -447,7 +449,7 @@ static int fail_change(const struct change *c, int code)
     return status;
 }
 
-static int apply(struct change *c)
+static int apply_user_change(struct user_change *c)
 {
     struct vxc_error err = {0};
     int rv;
@@ -456,7 +458,7 @@ static int apply(struct change *c)
         return vxc_cli_fail(c->cli, vxc_cli_exit_status(c->cli, err.code),
                             "%s; nothing was changed", err.text);
     }
-    rv = is_edit(c) ? send_edit(c) : send_change(c);
+    rv = adds_or_removes_grants(c) ? send_grant_edit(c) : send_change(c);
     if (rv != 0) {
         return fail_change(c, rv);
     }
@@ -469,11 +471,11 @@ static int apply(struct change *c)
 
 static int run(struct vxc_cli *cli, uint32_t flags)
 {
-    struct change c = {.cli = cli, .flags = flags};
+    struct user_change c = {.cli = cli, .flags = flags};
     int rv = read_options(&c);
 
     rv = rv != 0 ? rv : connect_and_check(&c);
-    rv = rv != 0 ? rv : apply(&c);
+    rv = rv != 0 ? rv : apply_user_change(&c);
     vxc_buffer_free(&c.grants);
     vxc_buffer_free(&c.certificates);
     vxc_buffer_free(&c.added);

@@ -115,7 +115,7 @@ static int make_secret(struct vxc_buffer *text)
     return 0;
 }
 
-/* Returns 0 or an errno value, as does fill_part(). */
+/* Returns 0 or an errno value, as does write_and_sync_token(). */
 static int sync_directory(const struct vxc_token *token)
 {
     char copy[PATH_MAX];
@@ -132,7 +132,7 @@ static int sync_directory(const struct vxc_token *token)
 }
 
 /* The application that read the old token must be able to read the new one. */
-static void preserve_access(const struct vxc_token *token, int fd)
+static void copy_owner_and_group_access(const struct vxc_token *token, int fd)
 {
     struct stat old;
 
@@ -142,14 +142,14 @@ static void preserve_access(const struct vxc_token *token, int fd)
     }
 }
 
-static int fill_part(const struct vxc_token *token, int fd, struct vxc_slice secret)
+static int write_and_sync_token(const struct vxc_token *token, int fd, struct vxc_slice secret)
 {
     char line[VXC_TOKEN_SIZE_MAX + 2];
     const int size = snprintf(line, sizeof line, "%s.%.*s\n", token->user, (int)secret.size,
                               (const char *)secret.data);
     int errnum;
 
-    preserve_access(token, fd);
+    copy_owner_and_group_access(token, fd);
     errnum = vxc_disk_write(fd, 0, line, (size_t)size) == 0 && fsync(fd) == 0 ? 0 : errno;
     OPENSSL_cleanse(line, sizeof line);
     if (close(fd) != 0 && errnum == 0) {
@@ -158,10 +158,11 @@ static int fill_part(const struct vxc_token *token, int fd, struct vxc_slice sec
     return errnum != 0 ? errnum : sync_directory(token);
 }
 
-static int write_part(const struct vxc_token *token, struct vxc_slice secret, struct vxc_error *err)
+static int create_part_file(const struct vxc_token *token, struct vxc_slice secret,
+                            struct vxc_error *err)
 {
     const int fd = open(token->part_path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    const int errnum = fd < 0 ? errno : fill_part(token, fd, secret);
+    const int errnum = fd < 0 ? errno : write_and_sync_token(token, fd, secret);
 
     if (errnum == 0) {
         return 0;
@@ -188,7 +189,7 @@ int vxc_token_write(struct vxc_token *token, struct vxc_error *err)
         rv = vxc_error_set(err, rv, "cannot generate a random token: %s", vxc_strerror(rv));
     } else {
         vxc_sha256(vxc_buffer_slice(&secret), token->hash);
-        rv = write_part(token, vxc_buffer_slice(&secret), err);
+        rv = create_part_file(token, vxc_buffer_slice(&secret), err);
     }
     if (secret.data != NULL) {
         OPENSSL_cleanse(secret.data, secret.size);

@@ -28,13 +28,14 @@ static int find_token_file_before(const struct vxc_cli *cli, int end)
     return at;
 }
 
-static bool needs_no_token(const struct vxc_cli *cli)
+static bool changes_access_without_revoke(const struct vxc_cli *cli)
 {
     return cli->command->run == vxc_run_user_set && !vxc_cli_has(cli, VXC_OPTION_REVOKE) &&
            (vxc_cli_has(cli, VXC_OPTION_GRANT) || vxc_cli_has(cli, VXC_OPTION_CERTIFICATE));
 }
 
-static bool is_output(const struct vxc_cli *cli, const struct vxc_given_option *option)
+static bool token_file_names_output(const struct vxc_cli *cli,
+                                    const struct vxc_given_option *option)
 {
     const bool newer = vxc_cli_has(cli, VXC_OPTION_TOKEN_OUT) ||
                        vxc_cli_has(cli, VXC_OPTION_ADD_GRANT) ||
@@ -46,19 +47,19 @@ static bool is_output(const struct vxc_cli *cli, const struct vxc_given_option *
     switch (vxc_token_inspect(option->value, cli->argv[0])) {
     case VXC_TOKEN_ABSENT:
     case VXC_TOKEN_OWN:
-        return option->origin == VXC_ORIGIN_AFTER_COMMAND || !needs_no_token(cli);
+        return option->origin == VXC_ORIGIN_AFTER_COMMAND || !changes_access_without_revoke(cli);
     case VXC_TOKEN_FOREIGN:
-        return option->origin == VXC_ORIGIN_AFTER_COMMAND && !needs_no_token(cli);
+        return option->origin == VXC_ORIGIN_AFTER_COMMAND && !changes_access_without_revoke(cli);
     default:
         return option->origin == VXC_ORIGIN_AFTER_COMMAND;
     }
 }
 
-void vxc_user_prepare_tokens(struct vxc_cli *cli)
+void vxc_user_resolve_token_options(struct vxc_cli *cli)
 {
     const int last = find_token_file_before(cli, cli->given_count);
 
-    if (last >= 0 && is_output(cli, &cli->given_options[last])) {
+    if (last >= 0 && token_file_names_output(cli, &cli->given_options[last])) {
         const int earlier = find_token_file_before(cli, last);
 
         cli->value[VXC_OPTION_TOKEN_OUT] = cli->given_options[last].value;
@@ -80,9 +81,9 @@ static bool output_is_also_credential(struct vxc_cli *cli)
            vxc_client_call(cli->client, &request, NULL) == VXC_EDENIED;
 }
 
-int vxc_user_client(struct vxc_cli *cli)
+int vxc_user_create_client(struct vxc_cli *cli)
 {
-    int rv = vxc_cli_client(cli);
+    int rv = vxc_cli_ensure_client(cli);
 
     if (rv != 0 || !output_is_also_credential(cli)) {
         return rv;
@@ -90,5 +91,5 @@ int vxc_user_client(struct vxc_cli *cli)
     vxc_cli_release_client(cli);
     cli->value[VXC_OPTION_TOKEN_FILE] = cli->value[VXC_OPTION_TOKEN_OUT];
     rv = vxc_credentials_export(cli);
-    return rv != 0 ? rv : vxc_cli_client(cli);
+    return rv != 0 ? rv : vxc_cli_ensure_client(cli);
 }

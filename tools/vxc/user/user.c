@@ -14,7 +14,7 @@
 
 /* The generic client certificate may write in every namespace until it is added as a user. Older
  * releases restore that access when the user is removed. */
-static int report_generic_client(struct vxc_cli *cli, int status)
+static int report_generic_cert_access(struct vxc_cli *cli, int status)
 {
     uint64_t format = 0;
     const int rv =
@@ -38,10 +38,10 @@ static int report_generic_client(struct vxc_cli *cli, int status)
 
 static int run_remove(struct vxc_cli *cli)
 {
-    const int status = vxc_cli_run_simple(cli);
+    const int status = vxc_cli_run_single_request(cli);
 
     return status <= VXC_EXIT_FALSE && strcmp(cli->argv[0], GENERIC_CLIENT) == 0
-               ? report_generic_client(cli, status)
+               ? report_generic_cert_access(cli, status)
                : status;
 }
 
@@ -91,7 +91,7 @@ static int run_list(struct vxc_cli *cli)
     int rv;
 
     vxc_out_begin(&cli->out, columns);
-    rv = vxc_cli_pages(cli, &request, on_user);
+    rv = vxc_cli_for_each_row(cli, &request, on_user);
     if (rv == 0 || cli->out.rows > 0) {
         vxc_out_end(&cli->out);
     }

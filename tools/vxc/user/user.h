@@ -13,8 +13,8 @@ int vxc_run_user_set(struct vxc_cli *cli);
 
 /* Decides whether --token-file is the caller's token or stands for --token-out, and sets the values
  * of both options accordingly. */
-void vxc_user_prepare_tokens(struct vxc_cli *cli);
+void vxc_user_resolve_token_options(struct vxc_cli *cli);
 /* Creates the client. Returns 0, or an exit status after a message. */
-int vxc_user_client(struct vxc_cli *cli);
+int vxc_user_create_client(struct vxc_cli *cli);
 
 #endif

@@ -44,7 +44,7 @@ static int visit_nodes(struct vxc_view *view)
 {
     const int rv = vxc_view_load_nodes(view);
 
-    return rv != 0 ? rv : vxc_view_rows(view, vxc_request(VXC_CALL_NODE_LIST), put_node);
+    return rv != 0 ? rv : vxc_view_for_each_row(view, vxc_request(VXC_CALL_NODE_LIST), put_node);
 }
 
 int vxc_view_nodes(struct vxc_view *view)
@@ -99,8 +99,9 @@ static int visit_addresses(struct vxc_view *view)
 
     return rv != 0
                ? rv
-               : vxc_view_rows(view, vxc_view_list_request(view->cli, VXC_CALL_REGISTRATION_LIST),
-                               put_address);
+               : vxc_view_for_each_row(view,
+                                       vxc_view_list_request(view->cli, VXC_CALL_REGISTRATION_LIST),
+                                       put_address);
 }
 
 int vxc_view_addresses(struct vxc_view *view)
@@ -134,7 +135,7 @@ static int visit_consumers(struct vxc_view *view)
     const int rv = vxc_view_load_nodes(view);
 
     request.name = vxc_text(view->cli->argv[0]);
-    return rv != 0 ? rv : vxc_view_rows(view, request, put_consumer);
+    return rv != 0 ? rv : vxc_view_for_each_row(view, request, put_consumer);
 }
 
 int vxc_view_consumers(struct vxc_view *view)

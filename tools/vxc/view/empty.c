@@ -29,7 +29,7 @@ static const struct subject {
     {"registration", "address", "addresses", VXC_OBJECT_REGISTRATION, VXC_CALL_REGISTRATION_LIST},
 };
 
-struct search {
+struct namespace_search {
     const struct subject *subject;
     struct vxc_bytes name; /* NULL data for a listing, which any object matches */
     struct vxc_slice own;  /* the namespace of the command */
@@ -43,7 +43,7 @@ struct search {
 
 static int match_row(struct vxc_view *view, struct vxc_slice name, struct vxc_slice record)
 {
-    struct search *s = view->data;
+    struct namespace_search *s = view->data;
 
     (void)record;
     s->is_found = s->name.data == NULL || vxc_slice_equal(name, vxc_slice_of(s->name));
@@ -55,28 +55,28 @@ static int match_row(struct vxc_view *view, struct vxc_slice name, struct vxc_sl
                : 0;
 }
 
-static int probe(struct vxc_view *view)
+static int search_current_namespace(struct vxc_view *view)
 {
-    struct search *s = view->data;
+    struct namespace_search *s = view->data;
     struct vxc_request request = vxc_request(s->subject->list);
 
     request.flags = VXC_REQUEST_PREFIX;
     request.key = s->name;
     request.limit_rows = 16;
     s->is_found = false;
-    return vxc_view_rows(view, request, match_row) < 0 ? VXC_VIEW_STOP : 0;
+    return vxc_view_for_each_row(view, request, match_row) < 0 ? VXC_VIEW_STOP : 0;
 }
 
-static int visit(struct vxc_view *view)
+static int search_other_namespace(struct vxc_view *view)
 {
-    struct search *s = view->data;
+    struct namespace_search *s = view->data;
     const struct vxc_slice name = view->namespace_name;
 
     if (vxc_slice_equal(name, s->own)) {
         return 0;
     }
     if (s->count == HINT_NAMESPACES_MAX || vxc_clock_now_ms() >= s->deadline_ms ||
-        probe(view) != 0) {
+        search_current_namespace(view) != 0) {
         return VXC_VIEW_STOP;
     }
     char *word =
@@ -86,13 +86,14 @@ static int visit(struct vxc_view *view)
         const char *option = s->count++ > 0 ? " or -n " : "-n ";
 
         (void)vxc_buffer_append(&s->options, option, strlen(option));
-        (void)vxc_start_put_word(&s->options, word);
+        (void)vxc_cmdline_put_word(&s->options, word);
     }
     free(word);
     return 0;
 }
 
-static void report(const struct vxc_cli *cli, const struct search *s, bool is_complete)
+static void print_namespace_hint(const struct vxc_cli *cli, const struct namespace_search *s,
+                                 bool is_complete)
 {
     const bool is_list = s->name.data == NULL;
     char what[96], where[128], advice[96] = "";
@@ -140,9 +141,9 @@ static bool has_found_nothing(const struct vxc_cli *cli, int status)
            !cli->last_reply.found && cli->last_reply.number == 0;
 }
 
-static void explain(struct vxc_cli *cli, bool is_new)
+static void hint_at_other_namespaces(struct vxc_cli *cli, bool is_new)
 {
-    struct search s = {.is_new = is_new, .deadline_ms = vxc_clock_now_ms() + SEARCH_MS};
+    struct namespace_search s = {.is_new = is_new, .deadline_ms = vxc_clock_now_ms() + SEARCH_MS};
     const bool is_encoded = vxc_cli_has(cli, VXC_OPTION_NAME64);
     struct vxc_view view;
     bool is_available;
@@ -161,27 +162,30 @@ static void explain(struct vxc_cli *cli, bool is_new)
         return;
     }
     if (vxc_view_init(&view, cli, &is_available) == 0 &&
-        (cli->argc == 0 || vxc_cli_bytes(cli, cli->argv[0], is_encoded, false, &s.name) == 0)) {
+        (cli->argc == 0 ||
+         vxc_cli_argument_bytes(cli, cli->argv[0], is_encoded, false, &s.name) == 0)) {
         view.data = &s;
         view.spans_namespaces = true;
         s.own = view.namespace_name;
         /* A user whose grants cover only some names cannot list objects; then assume that the
          * object is in the command's namespace. */
-        s.is_in_own = !is_available || (probe(&view) == 0 && s.is_found);
-        report(cli, &s, vxc_view_visit(&view, s.subject->kind, visit) == 0);
+        s.is_in_own = !is_available || (search_current_namespace(&view) == 0 && s.is_found);
+        print_namespace_hint(
+            cli, &s,
+            vxc_view_visit_namespaces(&view, s.subject->kind, search_other_namespace) == 0);
     }
     vxc_view_deinit(&view);
     vxc_buffer_free(&s.options);
 }
 
-void vxc_view_explain_empty(struct vxc_cli *cli, int status)
+void vxc_view_explain_empty_result(struct vxc_cli *cli, int status)
 {
-    if (vxc_namespace_only_reads(cli) && has_found_nothing(cli, status)) {
-        explain(cli, false);
+    if (vxc_namespace_must_not_create(cli) && has_found_nothing(cli, status)) {
+        hint_at_other_namespaces(cli, false);
     }
 }
 
-void vxc_view_explain_new(struct vxc_cli *cli)
+void vxc_view_hint_after_create(struct vxc_cli *cli)
 {
-    explain(cli, true);
+    hint_at_other_namespaces(cli, true);
 }

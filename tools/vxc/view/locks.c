@@ -92,7 +92,8 @@ static int put_lock(struct vxc_view *view, struct vxc_slice name, struct vxc_sli
 
 static int visit_locks(struct vxc_view *view)
 {
-    return vxc_view_rows(view, vxc_view_list_request(view->cli, VXC_CALL_LOCK_LIST), put_lock);
+    return vxc_view_for_each_row(view, vxc_view_list_request(view->cli, VXC_CALL_LOCK_LIST),
+                                 put_lock);
 }
 
 int vxc_view_locks(struct vxc_view *view)
@@ -155,5 +156,5 @@ int vxc_view_lock(struct vxc_view *view)
         }
     }
     vxc_reply_free(&reply);
-    return rv == VXC_VIEW_STOP ? VXC_EXIT_FALSE : vxc_view_status(view, rv);
+    return rv == VXC_VIEW_STOP ? VXC_EXIT_FALSE : vxc_view_exit_status(view, rv);
 }

@@ -8,7 +8,7 @@
 
 #include <stdlib.h>
 
-struct total {
+struct namespace_totals {
     struct vxc_buffer name;
     bool is_measured; /* false if the user may not read it, or the server is too old */
     uint64_t objects, entries, bytes;
@@ -16,7 +16,7 @@ struct total {
     uint64_t largest_bytes;
 };
 
-static void check_memory(int rv)
+static void exit_if_out_of_memory(int rv)
 {
     if (rv != 0) {
         vxc_fatal("out of memory while formatting the output");
@@ -25,41 +25,42 @@ static void check_memory(int rv)
 
 static int by_name(const void *left, const void *right)
 {
-    const struct total *a = left, *b = right;
+    const struct namespace_totals *a = left, *b = right;
 
     return vxc_slice_compare(vxc_buffer_slice(&a->name), vxc_buffer_slice(&b->name));
 }
 
 static int by_size(const void *left, const void *right)
 {
-    const struct total *a = left, *b = right;
+    const struct namespace_totals *a = left, *b = right;
 
     return a->bytes == b->bytes ? by_name(a, b) : a->bytes > b->bytes ? -1 : 1;
 }
 
 /* view->data is a buffer of totals. NULL for a namespace that was created after the listing. */
-static struct total *find_total(const struct vxc_view *view, struct vxc_slice name)
+static struct namespace_totals *find_total(const struct vxc_view *view, struct vxc_slice name)
 {
     const struct vxc_buffer *totals = view->data;
-    const struct total key = {.name = {.data = (uint8_t *)(uintptr_t)name.data, .size = name.size}};
+    const struct namespace_totals key = {
+        .name = {.data = (uint8_t *)(uintptr_t)name.data, .size = name.size}};
 
     return bsearch(&key, totals->data, totals->size / sizeof key, sizeof key, by_name);
 }
 
 static int add_namespace(struct vxc_view *view, struct vxc_slice name, struct vxc_slice id)
 {
-    struct total total = {.is_measured = false};
+    struct namespace_totals total = {.is_measured = false};
 
     (void)id;
-    check_memory(vxc_buffer_append(&total.name, name.data, name.size));
-    check_memory(vxc_buffer_append(view->data, &total, sizeof total));
+    exit_if_out_of_memory(vxc_buffer_append(&total.name, name.data, name.size));
+    exit_if_out_of_memory(vxc_buffer_append(view->data, &total, sizeof total));
     return 0;
 }
 
 static int add_usage(struct vxc_view *view, struct vxc_slice name, struct vxc_slice record)
 {
     static const char *const kinds[] = {"", "map ", "set ", "multimap ", "counter "};
-    struct total *total = find_total(view, name);
+    struct namespace_totals *total = find_total(view, name);
     struct vxc_message m;
 
     if (total == NULL || vxc_message_decode(VXC_KIND_USAGE_INFO, record, &m) != 0) {
@@ -72,8 +73,9 @@ static int add_usage(struct vxc_view *view, struct vxc_slice name, struct vxc_sl
 
         total->largest_bytes = usage->largest_bytes;
         vxc_buffer_clear(&total->largest);
-        check_memory(vxc_buffer_append(&total->largest, kind, strlen(kind)));
-        check_memory(vxc_buffer_append(&total->largest, usage->largest.data, usage->largest.size));
+        exit_if_out_of_memory(vxc_buffer_append(&total->largest, kind, strlen(kind)));
+        exit_if_out_of_memory(
+            vxc_buffer_append(&total->largest, usage->largest.data, usage->largest.size));
     }
     total->objects += usage->objects;
     total->entries += usage->entries;
@@ -82,17 +84,18 @@ static int add_usage(struct vxc_view *view, struct vxc_slice name, struct vxc_sl
 }
 
 /* One request measures all namespaces if the user may read all, and otherwise the visited one. */
-static int measure(struct vxc_view *view)
+static int read_namespace_usage(struct vxc_view *view)
 {
     const struct vxc_buffer *buffer = view->data;
-    struct total *totals = (void *)buffer->data, *own = find_total(view, view->namespace_name);
+    struct namespace_totals *totals = (void *)buffer->data,
+                            *own = find_total(view, view->namespace_name);
     const size_t count = buffer->size / sizeof *totals;
     bool has_all = view->is_operator;
 
     if (own == NULL || (vxc_client_levels(view->client) & VXC_LEVEL_BIT(VXC_LEVEL_READ)) == 0) {
         return 0;
     }
-    const int rv = vxc_view_rows(view, vxc_request(VXC_CALL_NAMESPACE_USAGE), add_usage);
+    const int rv = vxc_view_for_each_row(view, vxc_request(VXC_CALL_NAMESPACE_USAGE), add_usage);
 
     if (rv != 0) {
         return rv == VXC_EKIND ? VXC_VIEW_STOP : rv;
@@ -107,7 +110,7 @@ static int measure(struct vxc_view *view)
     return has_all ? VXC_VIEW_STOP : 0;
 }
 
-static void put_total(struct vxc_out *out, const struct total *total)
+static void put_total(struct vxc_out *out, const struct namespace_totals *total)
 {
     char text[VXC_SIZE_TEXT_SIZE];
 
@@ -133,13 +136,13 @@ int vxc_view_namespaces(struct vxc_view *view)
     struct vxc_buffer buffer = {0};
 
     view->data = &buffer;
-    int rv = vxc_view_rows(view, vxc_request(VXC_CALL_NAMESPACE_LIST), add_namespace);
-    struct total *totals = (void *)buffer.data;
+    int rv = vxc_view_for_each_row(view, vxc_request(VXC_CALL_NAMESPACE_LIST), add_namespace);
+    struct namespace_totals *totals = (void *)buffer.data;
     const size_t count = buffer.size / sizeof *totals;
 
     if (rv == 0 && count > 0) {
         qsort(totals, count, sizeof *totals, by_name);
-        rv = vxc_view_visit(view, VXC_OBJECT_NAMESPACE, measure);
+        rv = vxc_view_visit_namespaces(view, VXC_OBJECT_NAMESPACE, read_namespace_usage);
         qsort(totals, count, sizeof *totals, by_size);
     }
     vxc_out_begin(out, columns);
@@ -155,5 +158,5 @@ int vxc_view_namespaces(struct vxc_view *view)
     vxc_out_end(out);
     vxc_buffer_free(&buffer);
     view->data = NULL;
-    return vxc_view_status(view, rv);
+    return vxc_view_exit_status(view, rv);
 }

@@ -23,7 +23,7 @@ static void append_item(struct vxc_buffer *list, struct vxc_slice item)
     append(list, item.data, item.size);
 }
 
-static bool has_level(struct vxc_client *client, enum vxc_level level)
+static bool has_permission_level(struct vxc_client *client, enum vxc_level level)
 {
     return (vxc_client_levels(client) & VXC_LEVEL_BIT(level)) != 0;
 }
@@ -38,7 +38,7 @@ int vxc_view_call(struct vxc_view *view, struct vxc_request request, struct vxc_
     return rv == 0 ? 0 : vxc_error_set(&view->err, rv, "%s", reply->message);
 }
 
-int vxc_view_rows(struct vxc_view *view, struct vxc_request request, vxc_view_row_cb on_row)
+int vxc_view_for_each_row(struct vxc_view *view, struct vxc_request request, vxc_view_row_cb on_row)
 {
     struct vxc_reply previous = {0}, reply;
     struct vxc_bytes first, second;
@@ -80,7 +80,7 @@ static int compare_nodes(const void *left, const void *right)
     return order != 0 ? order : vxc_slice_compare(a->node_id, b->node_id);
 }
 
-static int save_record(struct vxc_view *view, struct vxc_slice id, struct vxc_slice record)
+static int save_session_record(struct vxc_view *view, struct vxc_slice id, struct vxc_slice record)
 {
     (void)id;
     append_item(&view->records, record);
@@ -97,7 +97,8 @@ int vxc_view_load_nodes(struct vxc_view *view)
     }
     vxc_buffer_clear(&view->records);
     vxc_buffer_clear(&view->sessions);
-    const int rv = vxc_view_rows(view, vxc_request(VXC_CALL_SESSION_LIST), save_record);
+    const int rv =
+        vxc_view_for_each_row(view, vxc_request(VXC_CALL_SESSION_LIST), save_session_record);
 
     for (struct vxc_reader r = vxc_reader(vxc_buffer_slice(&view->records));
          vxc_reader_left(&r) > 0;) {
@@ -129,23 +130,24 @@ const struct vxc_msg_session_info *vxc_view_find_node(const struct vxc_view *vie
 
 /* ---- namespaces ---- */
 
-struct candidates {
+struct candidate_namespaces {
     int kind;
     struct vxc_buffer names; /* length-prefixed; may repeat */
 };
 
-static int add_listed(struct vxc_view *view, struct vxc_slice name, struct vxc_slice id)
+static int add_listed_namespace(struct vxc_view *view, struct vxc_slice name, struct vxc_slice id)
 {
-    struct candidates *c = view->data;
+    struct candidate_namespaces *c = view->data;
 
     (void)id;
     append_item(&c->names, name);
     return 0;
 }
 
-static int add_used(struct vxc_view *view, struct vxc_slice name, struct vxc_slice usage)
+static int add_namespace_using_kind(struct vxc_view *view, struct vxc_slice name,
+                                    struct vxc_slice usage)
 {
-    struct candidates *c = view->data;
+    struct candidate_namespaces *c = view->data;
     struct vxc_message m;
 
     if (vxc_message_decode(VXC_KIND_USAGE_INFO, usage, &m) == 0 && m.usage_info.kind == c->kind) {
@@ -154,7 +156,7 @@ static int add_used(struct vxc_view *view, struct vxc_slice name, struct vxc_sli
     return 0;
 }
 
-static int add_owners(struct vxc_view *view, struct candidates *c)
+static int add_namespaces_from_sessions(struct vxc_view *view, struct candidate_namespaces *c)
 {
     const int rv = vxc_view_load_nodes(view);
     const struct vxc_msg_session_info *sessions = (const void *)view->sessions.data;
@@ -173,7 +175,7 @@ static int add_owners(struct vxc_view *view, struct candidates *c)
     return rv;
 }
 
-static int find_candidates(struct vxc_view *view, struct candidates *c)
+static int find_candidate_namespaces(struct vxc_view *view, struct candidate_namespaces *c)
 {
     void *data = view->data;
     /* While rv is VXC_EKIND, fall back to listing all namespaces. A server before 0.5.0 returns
@@ -183,17 +185,20 @@ static int find_candidates(struct vxc_view *view, struct candidates *c)
     view->data = c;
     if (view->is_operator && c->kind != VXC_OBJECT_NAMESPACE) {
         rv = c->kind <= VXC_OBJECT_COUNTER
-                 ? vxc_view_rows(view, vxc_request(VXC_CALL_NAMESPACE_USAGE), add_used)
-                 : add_owners(view, c);
+                 ? vxc_view_for_each_row(view, vxc_request(VXC_CALL_NAMESPACE_USAGE),
+                                         add_namespace_using_kind)
+                 : add_namespaces_from_sessions(view, c);
     }
     if (rv == VXC_EKIND) {
-        rv = vxc_view_rows(view, vxc_request(VXC_CALL_NAMESPACE_LIST), add_listed);
+        rv =
+            vxc_view_for_each_row(view, vxc_request(VXC_CALL_NAMESPACE_LIST), add_listed_namespace);
     }
     view->data = data;
     return rv;
 }
 
-static int visit_other(struct vxc_view *view, struct vxc_slice name, vxc_view_visit_cb visit)
+static int visit_other_namespace(struct vxc_view *view, struct vxc_slice name,
+                                 vxc_view_visit_cb visit)
 {
     struct vxc_client_options options = vxc_client_options();
     struct vxc_client *own = view->client;
@@ -211,7 +216,7 @@ static int visit_other(struct vxc_view *view, struct vxc_slice name, vxc_view_vi
     }
     if (rv != 0) {
         (void)vxc_error_set(&view->err, rv, "%s", vxc_client_message(view->client));
-    } else if (has_level(view->client, VXC_LEVEL_READ)) {
+    } else if (has_permission_level(view->client, VXC_LEVEL_READ)) {
         view->namespace_name = name;
         rv = visit(view);
     }
@@ -226,15 +231,15 @@ static int compare_names(const void *left, const void *right)
     return vxc_slice_compare(*(const struct vxc_slice *)left, *(const struct vxc_slice *)right);
 }
 
-int vxc_view_visit(struct vxc_view *view, int kind, vxc_view_visit_cb visit)
+int vxc_view_visit_namespaces(struct vxc_view *view, int kind, vxc_view_visit_cb visit)
 {
-    struct candidates c = {.kind = kind};
+    struct candidate_namespaces c = {.kind = kind};
     struct vxc_buffer sorted = {0};
 
     if (!view->spans_namespaces) {
         return visit(view);
     }
-    int rv = find_candidates(view, &c);
+    int rv = find_candidate_namespaces(view, &c);
 
     for (struct vxc_reader r = vxc_reader(vxc_buffer_slice(&c.names)); vxc_reader_left(&r) > 0;) {
         const struct vxc_slice name = vxc_reader_bytes(&r);
@@ -251,8 +256,9 @@ int vxc_view_visit(struct vxc_view *view, int kind, vxc_view_visit_cb visit)
         if (i > 0 && vxc_slice_equal(names[i - 1], names[i])) {
             continue;
         }
-        rv = vxc_slice_equal(names[i], view->namespace_name) ? visit(view)
-                                                             : visit_other(view, names[i], visit);
+        rv = vxc_slice_equal(names[i], view->namespace_name)
+                 ? visit(view)
+                 : visit_other_namespace(view, names[i], visit);
     }
     vxc_buffer_free(&sorted);
     vxc_buffer_free(&c.names);
@@ -297,7 +303,7 @@ int vxc_view_end_row(struct vxc_view *view)
     return view->cli->out.rows < view->rows_max ? 0 : VXC_VIEW_STOP;
 }
 
-int vxc_view_status(const struct vxc_view *view, int rv)
+int vxc_view_exit_status(const struct vxc_view *view, int rv)
 {
     return rv >= 0 ? VXC_EXIT_DONE : vxc_cli_fail_code(view->cli, rv, view->err.text);
 }
@@ -310,10 +316,10 @@ int vxc_view_show(struct vxc_view *view, int kind, const char *const *columns,
     view->cli->spans_namespaces = view->spans_namespaces;
     vxc_out_begin(out, view->spans_namespaces ? columns : columns + 1);
     out->truncates_last_column = true;
-    const int rv = view->rows_max > 0 ? vxc_view_visit(view, kind, visit) : 0;
+    const int rv = view->rows_max > 0 ? vxc_view_visit_namespaces(view, kind, visit) : 0;
 
     vxc_out_end(out);
-    return vxc_view_status(view, rv);
+    return vxc_view_exit_status(view, rv);
 }
 
 /* ---- creation and teardown ---- */
@@ -330,8 +336,8 @@ int vxc_view_init(struct vxc_view *view, struct vxc_cli *cli, bool *is_available
     if (!vxc_out_is_interactive(&cli->out)) {
         return 0;
     }
-    rv = vxc_cli_count(cli, VXC_OPTION_LIMIT, 0, UINT64_MAX, UINT64_MAX, &view->rows_max);
-    rv = rv != 0 ? rv : vxc_cli_client(cli);
+    rv = vxc_cli_parse_count(cli, VXC_OPTION_LIMIT, 0, UINT64_MAX, UINT64_MAX, &view->rows_max);
+    rv = rv != 0 ? rv : vxc_cli_ensure_client(cli);
     if (rv != 0) {
         return rv;
     }
@@ -340,12 +346,12 @@ int vxc_view_init(struct vxc_view *view, struct vxc_cli *cli, bool *is_available
     if (rv != 0) {
         return vxc_cli_fail_code(cli, rv, vxc_client_message(view->client));
     }
-    view->is_operator = has_level(view->client, VXC_LEVEL_OPERATOR);
+    view->is_operator = has_permission_level(view->client, VXC_LEVEL_OPERATOR);
     /* A cluster-wide command (the namespace list) needs no read permission in the default
      * namespace. */
-    *is_available =
-        has_level(view->client, VXC_LEVEL_READ) ||
-        (cli->family->scope == VXC_SCOPE_CLUSTER && has_level(view->client, VXC_LEVEL_ANY));
+    *is_available = has_permission_level(view->client, VXC_LEVEL_READ) ||
+                    (cli->family->scope == VXC_SCOPE_CLUSTER &&
+                     has_permission_level(view->client, VXC_LEVEL_ANY));
     return 0;
 }
 

@@ -45,12 +45,13 @@ void vxc_view_deinit(struct vxc_view *view);
 
 /* Visits the command's namespace or, if the view spans namespaces, every readable one that may have
  * objects of this kind (enum vxc_op_object). */
-int vxc_view_visit(struct vxc_view *view, int kind, vxc_view_visit_cb visit);
+int vxc_view_visit_namespaces(struct vxc_view *view, int kind, vxc_view_visit_cb visit);
 
 /* Sends a request in the visited namespace. Free the reply in any case. */
 int vxc_view_call(struct vxc_view *view, struct vxc_request request, struct vxc_reply *reply);
 /* Passes the rows of all pages to on_row, which may send further requests. */
-int vxc_view_rows(struct vxc_view *view, struct vxc_request request, vxc_view_row_cb on_row);
+int vxc_view_for_each_row(struct vxc_view *view, struct vxc_request request,
+                          vxc_view_row_cb on_row);
 
 /* Builds a list request limited to --prefix. Older servers ignore the prefix, so also check each
  * name with vxc_view_matches_prefix(). */
@@ -80,7 +81,7 @@ void vxc_view_put_process(struct vxc_out *out, struct vxc_process process,
 void vxc_view_add_process(struct vxc_buffer *list, struct vxc_process process,
                           struct vxc_slice fallback);
 /* Turns the result of a walk into an exit status, after a message if it has failed. */
-int vxc_view_status(const struct vxc_view *view, int rv);
+int vxc_view_exit_status(const struct vxc_view *view, int rv);
 
 /* Runs a command as `view` if that is available, and otherwise as `plain`. */
 int vxc_view_run(struct vxc_cli *cli, int (*view)(struct vxc_view *view),
@@ -97,8 +98,8 @@ int vxc_view_namespaces(struct vxc_view *view);
 
 /* If the command has found nothing, names the namespace that it searched and the others that have
  * such objects. `status` is its exit status, which this never changes. */
-void vxc_view_explain_empty(struct vxc_cli *cli, int status);
+void vxc_view_explain_empty_result(struct vxc_cli *cli, int status);
 /* After a write has created an object, names the other namespaces that have one of that name. */
-void vxc_view_explain_new(struct vxc_cli *cli);
+void vxc_view_hint_after_create(struct vxc_cli *cli);
 
 #endif

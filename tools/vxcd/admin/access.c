@@ -26,24 +26,24 @@ static bool is_loopback_host(const char *host)
            vxc_host_is_loopback(endpoint.host);
 }
 
-static enum access_status refuse(const struct access *a, const struct access_request *request,
-                                 enum access_status status, const char *user,
-                                 const struct vxc_error *why)
+static enum access_status refuse(const struct access_policy *a,
+                                 const struct access_request *request, enum access_status status,
+                                 const char *user, const struct vxc_error *why)
 {
     const struct vxc_http_denial denial = {
         .user = user, .address = request->address, .path = request->path, .cause = why->text};
 
-    vxc_visitor_audit(a->node, &denial);
+    vxc_http_visitor_audit_denial(a->node, &denial);
     return status;
 }
 
 /* Returns 0 if the node's event loop responds. If it does not, the caller must send it no request,
  * because those would pile up. */
-static int probe_node(const struct access *a, bool *has_state, struct vxc_error *why)
+static int probe_node(const struct access_policy *a, bool *has_state, struct vxc_error *why)
 {
     struct vxc_buffer status = {0};
     double delay_s;
-    const int rv = vxc_node_probe(a->node, &status, &delay_s, why);
+    const int rv = vxc_node_probe_status(a->node, &status, &delay_s, why);
 
     if (rv == 0) {
         *has_state = !vxc_json_member_is(vxc_buffer_slice(&status), "role", "\"repairing\"");
@@ -56,15 +56,16 @@ static int probe_node(const struct access *a, bool *has_state, struct vxc_error 
     return rv;
 }
 
-static enum access_status authorize(const struct access *a, const struct access_request *request,
-                                    bool has_state, struct access_decision *d)
+static enum access_status authorize(const struct access_policy *a,
+                                    const struct access_request *request, bool has_state,
+                                    struct access_decision *d)
 {
-    const struct vxc_visitor visitor = {
+    const struct vxc_http_visitor visitor = {
         .address = request->address, .certificate = request->certificate, .token = d->token};
     const bool needs_operator = request->required_level >= ACCESS_OPERATOR;
     const unsigned bit = VXC_LEVEL_BIT(needs_operator ? VXC_LEVEL_OPERATOR : VXC_LEVEL_MONITOR);
-    struct vxc_visitor_identity identity;
-    const int rv = vxc_visitor_authenticate(a->node, &visitor, &identity, &d->why);
+    struct vxc_http_visitor_identity identity;
+    const int rv = vxc_http_visitor_authenticate(a->node, &visitor, &identity, &d->why);
 
     if (rv != 0) { /* a node without its state cannot verify credentials */
         return rv == VXC_EDENIED && has_state ? ACCESS_UNAUTHENTICATED : ACCESS_UNDECIDED;
@@ -90,7 +91,8 @@ static bool is_anonymous(const struct access_request *request, enum credentials_
 
 /* Why the request may come from a foreign web page, or NULL. A browser does not let that page read
  * the response, but its size and timing would reveal which keys exist. */
-static const char *foreign_origin(const struct access *a, const struct access_request *request)
+static const char *cross_origin_refusal_reason(const struct access_policy *a,
+                                               const struct access_request *request)
 {
     const char *site = request->fetch_site;
 
@@ -105,15 +107,15 @@ static const char *foreign_origin(const struct access *a, const struct access_re
     return NULL;
 }
 
-static enum access_status decide(const struct access *a, const struct access_request *request,
-                                 struct access_decision *d)
+static enum access_status decide(const struct access_policy *a,
+                                 const struct access_request *request, struct access_decision *d)
 {
     const enum credentials_kind kind = request->authorization_count == 1
                                            ? credentials_parse(request->authorization, d->token)
                                            : CREDENTIALS_MALFORMED;
     const bool allows_anonymous =
         a->allows_anonymous && !(request->required_level == ACCESS_DATA && a->protects_data);
-    const char *foreign = foreign_origin(a, request);
+    const char *foreign = cross_origin_refusal_reason(a, request);
     bool has_state = false;
 
     if (foreign != NULL) {
@@ -147,7 +149,7 @@ static enum access_status decide(const struct access *a, const struct access_req
     return authorize(a, request, has_state, d);
 }
 
-void access_decide(const struct access *a, const struct access_request *request,
+void access_decide(const struct access_policy *a, const struct access_request *request,
                    struct access_decision *d)
 {
     *d = (struct access_decision){0};

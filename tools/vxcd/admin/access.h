@@ -28,7 +28,7 @@ enum access_status {
     ACCESS_UNDECIDED = 503
 };
 
-struct access {
+struct access_policy {
     struct vxc_node *node; /* borrowed */
     bool allows_anonymous; /* anonymous requests have operator permission */
     bool protects_data;    /* ACCESS_DATA needs credentials even if allows_anonymous */
@@ -54,8 +54,8 @@ struct access_decision {
     struct vxc_error why;         /* reason for a refusal */
 };
 
-/* Takes at most twice VXC_PROBE_TIMEOUT_MS. */
-void access_decide(const struct access *access, const struct access_request *request,
+/* Takes at most twice VXC_STATUS_PROBE_TIMEOUT_MS. */
+void access_decide(const struct access_policy *access, const struct access_request *request,
                    struct access_decision *decision);
 
 #endif

@@ -29,7 +29,7 @@ struct admin {
     struct vxc_node *node; /* borrowed */
     struct server *server;
     struct https *https; /* NULL: plaintext on loopback */
-    struct access access;
+    struct access_policy access;
     /* used only by the server's thread: */
     struct access_decision decision; /* for the current request */
     struct vxc_buffer status;        /* the node's status, as JSON */
@@ -63,7 +63,7 @@ static bool query_status(struct admin *a)
 {
     double delay_s;
 
-    return vxc_node_probe(a->node, &a->status, &delay_s, &a->why) == 0;
+    return vxc_node_probe_status(a->node, &a->status, &delay_s, &a->why) == 0;
 }
 
 static unsigned write_unavailable(struct admin *a)
@@ -89,7 +89,7 @@ static unsigned write_metrics(struct admin *a, const struct request *request)
 }
 
 /* A starting node is alive however long it takes, because a restart would only repeat the work. */
-static unsigned write_live(struct admin *a, const struct request *request)
+static unsigned write_liveness_probe(struct admin *a, const struct request *request)
 {
     (void)request;
     if (!query_status(a) && a->why.code != VXC_EINVAL) {
@@ -100,7 +100,7 @@ static unsigned write_live(struct admin *a, const struct request *request)
 }
 
 /* The readiness checks that the request excludes, as "primary,caught_up,". */
-static void list_excluded(const struct request *request, char *list, size_t size)
+static void list_excluded_checks(const struct request *request, char *list, size_t size)
 {
     size_t used = 0;
 
@@ -119,7 +119,7 @@ static bool wants_json(const struct request *request)
     return accept != NULL && strstr(accept, "application/json") != NULL;
 }
 
-static unsigned write_ready(struct admin *a, const struct request *request)
+static unsigned write_readiness_probe(struct admin *a, const struct request *request)
 {
     const bool is_verbose = request_has_flag(request, "verbose");
     const enum vxc_readiness_format format = wants_json(request) ? VXC_READINESS_JSON
@@ -128,7 +128,7 @@ static unsigned write_ready(struct admin *a, const struct request *request)
     const bool needs_sync = request_has_flag(request, "in_sync");
     char excluded[256];
 
-    list_excluded(request, excluded, sizeof excluded);
+    list_excluded_checks(request, excluded, sizeof excluded);
     a->content_type = format == VXC_READINESS_JSON ? json_content_type : text_content_type;
     return vxc_node_report_readiness(a->node, format, excluded, needs_sync, &a->out, &a->why) == 0
                ? STATUS_OK
@@ -137,7 +137,7 @@ static unsigned write_ready(struct admin *a, const struct request *request)
 
 /* Succeeds once the node has caught up with its cluster for the first time, and ignores any later
  * lag. */
-static unsigned write_started(struct admin *a, const struct request *request)
+static unsigned write_startup_probe(struct admin *a, const struct request *request)
 {
     char why[CHECK_WHY_SIZE] = "";
     struct vxc_status status;
@@ -147,7 +147,7 @@ static unsigned write_started(struct admin *a, const struct request *request)
         return write_unavailable(a);
     }
     vxc_status_parse(vxc_buffer_slice(&a->status), &status);
-    a->has_started = a->has_started || vxc_checks_in_sync(&status, why);
+    a->has_started = a->has_started || vxc_checks_node_is_caught_up(&status, why);
     append_text(a, a->has_started ? "started" : "starting: ");
     append_text(a, why);
     append_text(a, "\n");
@@ -155,7 +155,7 @@ static unsigned write_started(struct admin *a, const struct request *request)
 }
 
 /* Independent of readiness: no other member can serve the clients of an unready primary. */
-static unsigned write_primary(struct admin *a, const struct request *request)
+static unsigned write_primary_probe(struct admin *a, const struct request *request)
 {
     (void)request;
     if (!query_status(a)) {
@@ -178,37 +178,37 @@ static unsigned write_status(struct admin *a, const struct request *request)
     return STATUS_OK;
 }
 
-static unsigned write_page(struct admin *a, const struct request *request)
+static unsigned write_web_ui_html(struct admin *a, const struct request *request)
 {
     (void)request;
-    page_write_html(&a->out);
+    web_ui_write_html(&a->out);
     return STATUS_OK;
 }
 
-static unsigned write_page_style(struct admin *a, const struct request *request)
+static unsigned write_web_ui_style(struct admin *a, const struct request *request)
 {
     (void)request;
-    page_write_style(&a->out);
+    web_ui_write_style(&a->out);
     return STATUS_OK;
 }
 
-static unsigned write_page_script(struct admin *a, const struct request *request)
+static unsigned write_web_ui_script(struct admin *a, const struct request *request)
 {
     (void)request;
-    page_write_script(&a->out);
+    web_ui_write_script(&a->out);
     return STATUS_OK;
 }
 
 /* The data that the web UI polls every second. */
-static unsigned write_page_data(struct admin *a, const struct request *request)
+static unsigned write_web_ui_overview(struct admin *a, const struct request *request)
 {
     (void)request;
     if (!query_status(a)) {
         return write_unavailable(a);
     }
-    const struct page_viewer viewer = {a->decision.token, a->decision.may_read_data};
+    const struct web_ui_viewer viewer = {a->decision.token, a->decision.may_read_data};
 
-    if (!page_write_data(a->node, vxc_buffer_slice(&a->status), &viewer, &a->out)) {
+    if (!web_ui_write_overview(a->node, vxc_buffer_slice(&a->status), &viewer, &a->out)) {
         (void)vxc_error_set(&a->why, VXC_ENOMEM, "out of memory");
         return write_unavailable(a);
     }
@@ -223,20 +223,20 @@ static struct vxc_bytes argument(const struct request *request, const char *key)
 }
 
 /* One page of a list in the web UI, or one value. */
-static unsigned write_view(struct admin *a, const struct request *request)
+static unsigned write_web_ui_list(struct admin *a, const struct request *request)
 {
-    const struct page_arguments arguments = {.what = argument(request, "what"),
-                                             .namespace_name = argument(request, "namespace"),
-                                             .type = argument(request, "type"),
-                                             .name = argument(request, "name"),
-                                             .key = argument(request, "key"),
-                                             .prefix = argument(request, "prefix"),
-                                             .cursor = argument(request, "cursor")};
+    const struct web_ui_arguments arguments = {.what = argument(request, "what"),
+                                               .namespace_name = argument(request, "namespace"),
+                                               .type = argument(request, "type"),
+                                               .name = argument(request, "name"),
+                                               .key = argument(request, "key"),
+                                               .prefix = argument(request, "prefix"),
+                                               .cursor = argument(request, "cursor")};
 
     if (!query_status(a)) {
         return write_unavailable(a);
     }
-    const int rv = page_write_view(a->node, &arguments, &a->out, &a->why);
+    const int rv = web_ui_write_requested_list(a->node, &arguments, &a->out, &a->why);
 
     if (rv == 0) {
         return STATUS_OK;
@@ -260,17 +260,17 @@ static unsigned write_not_found(struct admin *a, const struct request *request)
 
 /* Container runtimes send probes with neither certificate nor token. */
 static const struct route routes[] = {
-    {"/page.css", ACCESS_OPERATOR, "text/css; charset=utf-8", write_page_style},
-    {"/page.js", ACCESS_OPERATOR, "text/javascript; charset=utf-8", write_page_script},
+    {"/page.css", ACCESS_OPERATOR, "text/css; charset=utf-8", write_web_ui_style},
+    {"/page.js", ACCESS_OPERATOR, "text/javascript; charset=utf-8", write_web_ui_script},
     {"/metrics", ACCESS_MONITOR, "text/plain; version=0.0.4; charset=utf-8", write_metrics},
-    {"/livez", ACCESS_OPEN, text_content_type, write_live},
-    {"/readyz", ACCESS_OPEN, text_content_type, write_ready},
-    {"/startupz", ACCESS_OPEN, text_content_type, write_started},
-    {"/primaryz", ACCESS_OPEN, text_content_type, write_primary},
+    {"/livez", ACCESS_OPEN, text_content_type, write_liveness_probe},
+    {"/readyz", ACCESS_OPEN, text_content_type, write_readiness_probe},
+    {"/startupz", ACCESS_OPEN, text_content_type, write_startup_probe},
+    {"/primaryz", ACCESS_OPEN, text_content_type, write_primary_probe},
     {"/v1/status", ACCESS_MONITOR, json_content_type, write_status},
-    {"/", ACCESS_OPERATOR, "text/html; charset=utf-8", write_page},
-    {"/v1/page", ACCESS_OPERATOR, json_content_type, write_page_data},
-    {"/v1/view", ACCESS_DATA, json_content_type, write_view},
+    {"/", ACCESS_OPERATOR, "text/html; charset=utf-8", write_web_ui_html},
+    {"/v1/page", ACCESS_OPERATOR, json_content_type, write_web_ui_overview},
+    {"/v1/view", ACCESS_DATA, json_content_type, write_web_ui_list},
     {NULL, ACCESS_MONITOR, text_content_type, write_not_found},
 };
 
@@ -294,7 +294,7 @@ static void send_response(struct admin *a, const struct request *request, unsign
 
     reply_add_header(request, "Content-Type", a->content_type);
     reply_add_header(request, "Cache-Control", "no-store");
-    reply_add_header(request, "Content-Security-Policy", PAGE_POLICY);
+    reply_add_header(request, "Content-Security-Policy", WEB_UI_CONTENT_SECURITY_POLICY);
     reply_add_header(request, "Cross-Origin-Resource-Policy", "same-origin");
     reply_add_header(request, "Referrer-Policy", "no-referrer");
     reply_add_header(request, "X-Content-Type-Options", "nosniff");
@@ -311,10 +311,10 @@ static void send_response(struct admin *a, const struct request *request, unsign
 static unsigned check_access(struct admin *a, const struct request *request,
                              const struct route *route)
 {
-    struct visitor *visitor = connection_visitor(request->connection);
+    struct eviction_entry *entry = connection_eviction_entry(request->connection);
     struct access_request auth_request = {.required_level = route->need,
                                           .path = request->path,
-                                          .address = visitor_address(visitor),
+                                          .address = eviction_entry_peer_address(entry),
                                           .host = request_header(request, "Host"),
                                           .fetch_site = request_header(request, "Sec-Fetch-Site"),
                                           .authorization = request_header(request, "Authorization"),
@@ -323,12 +323,12 @@ static unsigned check_access(struct admin *a, const struct request *request,
     struct https_peer peer;
 
     if (route->need != ACCESS_OPEN && a->https != NULL &&
-        https_peer(a->https, connection_tls(request->connection), &peer)) {
+        https_verify_client_certificate(a->https, connection_tls(request->connection), &peer)) {
         auth_request.certificate = &peer.certificate;
     }
     access_decide(&a->access, &auth_request, &a->decision);
     if (a->decision.is_authenticated) {
-        visitor_set_authenticated(visitor);
+        eviction_entry_set_authenticated(entry);
     }
     if (a->decision.status == ACCESS_GRANTED) {
         return 0;
@@ -379,10 +379,10 @@ int admin_start(struct vxc_node *node, const struct vxc_config *config, struct a
     a = vxc_calloc(1, sizeof *a);
     if (a != NULL) {
         a->node = node;
-        a->access =
-            (struct access){.node = node,
-                            .allows_anonymous = listen_is_local(address) && !config->require_auth,
-                            .protects_data = vxc_node_refuses_anonymous(node)};
+        a->access = (struct access_policy){.node = node,
+                                           .allows_anonymous =
+                                               listen_is_local(address) && !config->require_auth,
+                                           .protects_data = vxc_node_refuses_anonymous(node)};
     }
     if (a != NULL && !listen_is_local(address)) {
         rv = https_create(config->tls, &a->https, err);
@@ -403,7 +403,7 @@ int admin_start(struct vxc_node *node, const struct vxc_config *config, struct a
                                        address);
     }
     if (a->https != NULL) {
-        vxc_visitor_on_tls_reload(node, a->https, https_reload);
+        vxc_http_visitor_on_tls_reload(node, a->https, https_reload);
     }
     *out = a;
     return 0;
@@ -413,7 +413,7 @@ void admin_stop(struct admin *a)
 {
     if (a != NULL) {
         server_stop(a->server);
-        vxc_visitor_on_tls_reload(a->node, NULL, NULL);
+        vxc_http_visitor_on_tls_reload(a->node, NULL, NULL);
         https_free(a->https);
         vxc_buffer_free(&a->status);
         vxc_buffer_free(&a->out);

@@ -28,7 +28,7 @@ struct connection {
     struct connections *all;
     struct evhttp_connection *http; /* NULL = the slot is free */
     struct bufferevent *stream;     /* borrowed from `http` */
-    struct visitor *visitor;
+    struct eviction_entry *eviction_entry;
     struct event *deadline;
     struct evbuffer_cb_entry *input_callback;
     size_t request_size;    /* bytes parsed since the last reply */
@@ -41,9 +41,9 @@ struct connections {
     struct evconnlistener *listener; /* borrowed from the evhttp */
     struct bufferevent *arriving;    /* accepted, not yet registered; we hold a reference */
     struct event *arrival;
-    struct visitors visitors;
+    struct eviction_list eviction_list;
     /* one spare, for a new connection before it evicts another */
-    struct connection slots[VISITORS_MAX + 1];
+    struct connection slots[ADMIN_CONNECTIONS_MAX + 1];
 };
 
 static struct timeval timeval_of(unsigned ms)
@@ -77,7 +77,7 @@ static void on_close(struct evhttp_connection *http, void *data)
     if (c->deadline != NULL) {
         event_free(c->deadline);
     }
-    visitors_remove(&c->all->visitors, c->visitor);
+    eviction_list_remove(&c->all->eviction_list, c->eviction_entry);
     *c = (struct connection){0};
 }
 
@@ -130,7 +130,7 @@ static void on_input(struct evbuffer *input, const struct evbuffer_cb_info *chan
 }
 
 /* Starts the request deadline. libevent's own timeout restarts with every byte. */
-static void await_request(struct connection *c)
+static void start_request_deadline(struct connection *c)
 {
     const struct timeval limit = timeval_of(c->all->options.request_ms);
 
@@ -150,11 +150,12 @@ static void on_reply_sent(struct evhttp_request *request, void *data)
     if (c->closes) {
         close_soon(c); /* libevent ignores "Connection: close" after CONNECT */
     } else {
-        await_request(c);
+        start_request_deadline(c);
     }
 }
 
-void connection_await_reply(struct connection *c, struct evhttp_request *request, bool closes)
+void connection_pause_until_reply_sent(struct connection *c, struct evhttp_request *request,
+                                       bool closes)
 {
     c->closes = closes;
     (void)evtimer_del(c->deadline);
@@ -182,18 +183,18 @@ static void add_connection(struct connections *all, struct evhttp_connection *ht
     evhttp_connection_set_closecb(http, on_close, c);
     if (getpeername(fd, (struct sockaddr *)&peer, &peer_size) == 0) {
         /* getpeername() fails if the peer has reset the connection */
-        c->visitor = visitors_add(&all->visitors, c, (struct sockaddr *)&peer);
+        c->eviction_entry = eviction_list_add(&all->eviction_list, c, (struct sockaddr *)&peer);
     }
     c->deadline = evtimer_new(bufferevent_get_base(stream), on_deadline, c);
     c->input_callback = evbuffer_add_cb(bufferevent_get_input(stream), on_input, c);
-    if (c->visitor == NULL || c->deadline == NULL || c->input_callback == NULL) {
+    if (c->eviction_entry == NULL || c->deadline == NULL || c->input_callback == NULL) {
         evhttp_connection_free(http);
         return;
     }
     /* A reply takes several writes. A failure costs only latency. */
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
-    await_request(c);
-    victim = visitors_find_victim(&all->visitors);
+    start_request_deadline(c);
+    victim = eviction_list_find_victim(&all->eviction_list);
     if (victim != NULL) {
         evhttp_connection_free(victim->http);
     }
@@ -218,7 +219,7 @@ static void on_accept_error(struct evconnlistener *listener, void *http)
     }
 }
 
-static void on_arrival(evutil_socket_t fd, short what, void *data)
+static void register_accepted_connection(evutil_socket_t fd, short what, void *data)
 {
     struct connections *all = data;
     void *http = NULL; /* the argument of the stream's callbacks; NULL = libevent has given up */
@@ -275,7 +276,7 @@ struct connections *connections_create(struct event_base *base, struct evhttp *h
         return NULL;
     }
     all->options = *options;
-    all->arrival = event_new(base, -1, 0, on_arrival, all);
+    all->arrival = event_new(base, -1, 0, register_accepted_connection, all);
     all->listener = evconnlistener_new(base, NULL, NULL, LEV_OPT_CLOSE_ON_EXEC, 0, fd);
     if (all->arrival == NULL || all->listener == NULL ||
         evhttp_bind_listener(http, all->listener) == NULL) {
@@ -298,7 +299,7 @@ void connections_close(struct connections *all)
     evconnlistener_set_cb(all->listener, NULL, NULL);
     if (all->arriving != NULL) {
         (void)event_del(all->arrival);
-        on_arrival(-1, 0, all);
+        register_accepted_connection(-1, 0, all);
     }
     for (size_t i = 0; i < sizeof all->slots / sizeof all->slots[0]; i++) {
         if (all->slots[i].http != NULL) {
@@ -331,9 +332,9 @@ size_t connection_request_size(const struct connection *c)
     return c->request_size;
 }
 
-struct visitor *connection_visitor(const struct connection *c)
+struct eviction_entry *connection_eviction_entry(const struct connection *c)
 {
-    return c->visitor;
+    return c->eviction_entry;
 }
 
 struct ssl_st *connection_tls(const struct connection *c)

@@ -41,10 +41,11 @@ void connections_free(struct connections *all); /* after connections_close(); ac
 struct connection *connections_find(struct connections *all, struct evhttp_request *request);
 
 /* Call after evhttp_send_reply(). Nothing more is read until the client has received the reply. */
-void connection_await_reply(struct connection *c, struct evhttp_request *request, bool closes);
+void connection_pause_until_reply_sent(struct connection *c, struct evhttp_request *request,
+                                       bool closes);
 
 size_t connection_request_size(const struct connection *c); /* bytes of the current request */
-struct visitor *connection_visitor(const struct connection *c);
+struct eviction_entry *connection_eviction_entry(const struct connection *c);
 struct ssl_st *connection_tls(const struct connection *c); /* NULL = plaintext */
 
 #endif

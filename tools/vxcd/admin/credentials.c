@@ -26,7 +26,7 @@ static bool copy_token(struct vxc_slice text, char token[CREDENTIALS_SIZE])
     return true;
 }
 
-static enum credentials_kind kind_of(const char *text)
+static enum credentials_kind classify_credentials(const char *text)
 {
     const char *dot = strrchr(text, '.');
     /* An HS256 JWT must be excluded: its last part is as long as the secret of our tokens. */
@@ -49,7 +49,7 @@ static enum credentials_kind parse_basic(struct vxc_slice encoded, char token[CR
     }
     if (colon != NULL &&
         copy_token(vxc_slice(colon + 1, pair.size - (size_t)(colon + 1 - pair.data)), token)) {
-        kind = kind_of(token);
+        kind = classify_credentials(token);
     }
     if (pair.size > 0) {
         explicit_bzero(pair.data, pair.size);
@@ -74,7 +74,7 @@ enum credentials_kind credentials_parse(const char *header, char token[CREDENTIA
     }
     if (is_scheme(scheme, size, "Bearer")) {
         return rest.size >= CREDENTIALS_SIZE ? CREDENTIALS_UNSUPPORTED
-               : copy_token(rest, token)     ? kind_of(token)
+               : copy_token(rest, token)     ? classify_credentials(token)
                                              : CREDENTIALS_MALFORMED;
     }
     return is_scheme(scheme, size, "Basic") ? parse_basic(rest, token) : CREDENTIALS_UNSUPPORTED;

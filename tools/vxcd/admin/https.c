@@ -37,18 +37,19 @@ struct ssl_st *https_accept(struct https *https)
 
     (void)pthread_mutex_lock(&https->lock);
     reload(https);
-    ssl = vxc_tls_external_create(https->context);
+    ssl = vxc_tls_external_create_ssl(https->context);
     (void)pthread_mutex_unlock(&https->lock);
     return ssl;
 }
 
-bool https_peer(struct https *https, const struct ssl_st *ssl, struct https_peer *peer)
+bool https_verify_client_certificate(struct https *https, const struct ssl_st *ssl,
+                                     struct https_peer *peer)
 {
     bool has_certificate;
 
     (void)pthread_mutex_lock(&https->lock);
     reload(https);
-    has_certificate = vxc_tls_external_verify(https->context, ssl, &peer->presented);
+    has_certificate = vxc_tls_external_verify_client(https->context, ssl, &peer->presented);
     (void)pthread_mutex_unlock(&https->lock);
     if (!has_certificate) {
         return false;

@@ -28,6 +28,7 @@ void https_reload(void *https);
 struct ssl_st *https_accept(struct https *https);
 
 /* Verifies the client's certificate against the current CAs. Returns false if it sent none. */
-bool https_peer(struct https *https, const struct ssl_st *ssl, struct https_peer *peer);
+bool https_verify_client_certificate(struct https *https, const struct ssl_st *ssl,
+                                     struct https_peer *peer);
 
 #endif

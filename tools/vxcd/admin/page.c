@@ -29,17 +29,17 @@ static void put_file(struct vxc_buffer *out, const char *begin, const char *end)
     (void)vxc_buffer_append(out, begin, (size_t)(end - begin));
 }
 
-void page_write_html(struct vxc_buffer *out)
+void web_ui_write_html(struct vxc_buffer *out)
 {
     put_file(out, page_html_begin, page_html_end);
 }
 
-void page_write_style(struct vxc_buffer *out)
+void web_ui_write_style(struct vxc_buffer *out)
 {
     put_file(out, page_css_begin, page_css_end);
 }
 
-void page_write_script(struct vxc_buffer *out)
+void web_ui_write_script(struct vxc_buffer *out)
 {
     put_file(out, page_js_begin, page_js_end);
 }
@@ -48,14 +48,14 @@ void page_write_script(struct vxc_buffer *out)
 
 /* Lists all members known to this node, each with its own statistics. Member i's status also
  * becomes input i of the health diagnosis. */
-static json_t *members_json(const json_t *status, const struct page_viewer *viewer,
+static json_t *members_json(const json_t *status, const struct web_ui_viewer *viewer,
                             struct cluster_statuses *s)
 {
     struct vxc_diagnosis *d = &s->diagnosis;
     json_t *members = json_deep_copy(json_object_get(status, "members"));
     size_t own = s->own.member_count; /* this node's index; past the end if it is not a member */
 
-    page_poller_add_results(members, s->own.node_id, viewer, s->others, d->nodes);
+    web_ui_poller_add_results(members, s->own.node_id, viewer, s->others, d->nodes);
     for (size_t i = 0; i < s->own.member_count; i++) {
         d->nodes[i].id = s->own.members[i].id;
         d->nodes[i].address =
@@ -63,13 +63,13 @@ static json_t *members_json(const json_t *status, const struct page_viewer *view
         own = d->nodes[i].id == s->own.node_id ? i : own;
     }
     d->nodes[own] =
-        (struct vxc_observation){.id = s->own.node_id,
+        (struct vxc_polled_node){.id = s->own.node_id,
                                  .address = json_string_value(json_object_get(status, "address")),
                                  .status = &s->own,
                                  .is_local = true};
     d->node_count = s->own.member_count + (own == s->own.member_count);
     (void)json_object_set_new(json_array_get(members, own), "figures",
-                              page_member_stats(status, &s->own));
+                              web_ui_member_stats(status, &s->own));
     return members;
 }
 
@@ -80,7 +80,7 @@ static json_t *limits_json(const struct vxc_status *status)
 
     for (const struct vxc_status_usage *u = status->limits;
          u < status->limits + status->limit_count; u++) {
-        if (vxc_health_exceeds(u->used, u->limit, VXC_HEALTH_TENANT_PERCENT)) {
+        if (vxc_health_usage_exceeds_percent(u->used, u->limit, VXC_HEALTH_TENANT_PERCENT)) {
             (void)json_array_append_new(
                 limits, json_pack("{s:s,s:s,s:f,s:f}", "resource", u->resource, "name", u->tenant,
                                   "used", (double)u->used, "limit", (double)u->limit));
@@ -95,7 +95,8 @@ static void add_event(void *data, enum vxc_log_level level, const char *line)
     json_t *events = data;
 
     if (json_array_size(events) < EVENTS_MAX) {
-        (void)json_array_append_new(events, json_pack("[s,o]", levels[level], page_line(line)));
+        (void)json_array_append_new(
+            events, json_pack("[s,o]", levels[level], web_ui_log_line_to_json(line)));
     }
 }
 
@@ -103,7 +104,7 @@ static json_t *events_json(void)
 {
     json_t *events = json_array();
 
-    vxc_recent_each(events, add_event);
+    vxc_recent_log_for_each(events, add_event);
     return events;
 }
 
@@ -146,8 +147,8 @@ static int append(const char *text, size_t size, void *data)
     return vxc_buffer_append(data, text, size);
 }
 
-bool page_write_data(struct vxc_node *node, struct vxc_slice text, const struct page_viewer *viewer,
-                     struct vxc_buffer *out)
+bool web_ui_write_overview(struct vxc_node *node, struct vxc_slice text,
+                           const struct web_ui_viewer *viewer, struct vxc_buffer *out)
 {
     static const char *const fields[][2] = {
         {"node_id", "node_id"},   {"primary_id", "primary_id"}, {"total_sessions", "sessions"},
@@ -171,13 +172,13 @@ bool page_write_data(struct vxc_node *node, struct vxc_slice text, const struct 
     (void)json_object_set_new(data, "now_ms", json_integer(s->diagnosis.now_ms));
     (void)json_object_set_new(data, "members", members_json(status, viewer, s));
     vxc_diagnose(&s->diagnosis);
-    page_add_diagnosis(data, &s->diagnosis);
+    web_ui_add_diagnosis(data, &s->diagnosis);
     (void)json_object_set_new(data, "limits", limits_json(&s->own));
     (void)json_object_set_new(data, "events", events_json());
-    page_lists_add(node, data, own_member(data, s->own.node_id));
+    web_ui_add_overview_lists(node, data, own_member(data, s->own.node_id));
     if (!viewer->may_read_data) {
         remove_client_details(data);
-        page_put(data, "restricted", json_true());
+        web_ui_json_set(data, "restricted", json_true());
     }
     (void)json_dump_callback(data, append, out, JSON_COMPACT);
     json_decref(data);
@@ -186,27 +187,27 @@ bool page_write_data(struct vxc_node *node, struct vxc_slice text, const struct 
     return true;
 }
 
-int page_write_view(struct vxc_node *node, const struct page_arguments *arguments,
-                    struct vxc_buffer *out, struct vxc_error *err)
+int web_ui_write_requested_list(struct vxc_node *node, const struct web_ui_arguments *arguments,
+                                struct vxc_buffer *out, struct vxc_error *err)
 {
     static const struct {
         const char *name;
-        int (*run)(struct page_query *query, const struct page_arguments *arguments);
-    } views[] = {{"nodes", page_list_nodes},     {"addresses", page_list_addresses},
-                 {"locks", page_list_locks},     {"namespaces", page_list_namespaces},
-                 {"objects", page_list_objects}, {"keys", page_list_keys},
-                 {"value", page_list_value}};
-    struct page_query query;
+        int (*run)(struct web_ui_query *query, const struct web_ui_arguments *arguments);
+    } views[] = {{"nodes", web_ui_list_nodes},     {"addresses", web_ui_list_addresses},
+                 {"locks", web_ui_list_locks},     {"namespaces", web_ui_list_namespaces},
+                 {"objects", web_ui_list_objects}, {"keys", web_ui_list_keys},
+                 {"value", web_ui_read_value}};
+    struct web_ui_query query;
 
     for (size_t i = 0; i < sizeof views / sizeof views[0]; i++) {
-        if (page_argument_is(arguments->what, views[i].name)) {
-            int rv = page_query_open(&query, node, PAGE_VIEW_TIMEOUT_MS, err);
+        if (web_ui_argument_is(arguments->what, views[i].name)) {
+            int rv = web_ui_query_open(&query, node, WEB_UI_VIEW_TIMEOUT_MS, err);
 
             rv = rv != 0 ? rv : views[i].run(&query, arguments);
             if (rv == 0) {
                 (void)json_dump_callback(query.result, append, out, JSON_COMPACT);
             }
-            page_query_close(&query);
+            web_ui_query_close(&query);
             return rv;
         }
     }
@@ -217,12 +218,12 @@ int page_write_view(struct vxc_node *node, const struct page_arguments *argument
 
 /* ---- setup and teardown ---- */
 
-void page_begin(const char *tls)
+void web_ui_init(const char *tls)
 {
-    page_poller_init(tls);
+    web_ui_poller_init(tls);
 }
 
-void page_end(void)
+void web_ui_deinit(void)
 {
-    page_poller_deinit();
+    web_ui_poller_deinit();
 }

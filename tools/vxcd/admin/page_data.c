@@ -26,11 +26,11 @@ static const struct {
     {"counter", VXC_CALL_COUNTER_LIST, 0, VXC_CALL_COUNTER_GET}};
 
 /* Returns TYPES for an unknown type. */
-static int type_of(const struct page_arguments *arguments)
+static int requested_object_type(const struct web_ui_arguments *arguments)
 {
     int type = 0;
 
-    while (type < TYPES && !page_argument_is(arguments->type, types[type].name)) {
+    while (type < TYPES && !web_ui_argument_is(arguments->type, types[type].name)) {
         type++;
     }
     return type;
@@ -38,53 +38,57 @@ static int type_of(const struct page_arguments *arguments)
 
 /* ---- namespaces ---- */
 
-static bool prepare_usage(struct page_query *q, const struct page_arguments *arguments,
-                          unsigned part, struct vxc_request *request)
+static bool prepare_namespace_usage_request(struct web_ui_query *q,
+                                            const struct web_ui_arguments *arguments, unsigned part,
+                                            struct vxc_request *request)
 {
     (void)q, (void)arguments, (void)part;
     request->operation = VXC_CALL_NAMESPACE_USAGE;
     return true;
 }
 
-static json_t *named_row(struct vxc_bytes name)
+static json_t *create_row_with_name(struct vxc_bytes name)
 {
     json_t *row = json_object();
 
-    page_add_text(row, "name", name);
-    page_add_ref(row, "ref", name);
+    web_ui_json_add_text(row, "name", name);
+    web_ui_json_add_url_encoded(row, "ref", name);
     return row;
 }
 
-static json_t *convert_usage(struct page_query *q, const struct page_arguments *arguments,
-                             unsigned part, struct vxc_bytes name, struct vxc_bytes record)
+static json_t *namespace_usage_to_json(struct web_ui_query *q,
+                                       const struct web_ui_arguments *arguments, unsigned part,
+                                       struct vxc_bytes name, struct vxc_bytes record)
 {
     struct vxc_message m;
 
     (void)q, (void)part;
-    if (!page_has_prefix(name, arguments->prefix) ||
+    if (!web_ui_has_prefix(name, arguments->prefix) ||
         vxc_message_decode(VXC_KIND_USAGE_INFO, vxc_slice_of(record), &m) != 0) {
         return NULL;
     }
-    json_t *row = named_row(name);
+    json_t *row = create_row_with_name(name);
 
-    page_add_number(row, "objects", m.usage_info.objects);
-    page_add_number(row, "entries", m.usage_info.entries);
-    page_add_number(row, "bytes", m.usage_info.bytes);
+    web_ui_json_add_number(row, "objects", m.usage_info.objects);
+    web_ui_json_add_number(row, "entries", m.usage_info.entries);
+    web_ui_json_add_number(row, "bytes", m.usage_info.bytes);
     return row;
 }
 
-int page_list_namespaces(struct page_query *q, const struct page_arguments *arguments)
+int web_ui_list_namespaces(struct web_ui_query *q, const struct web_ui_arguments *arguments)
 {
-    static const struct page_list list = {1, PAGE_REQUESTS_MAX, SORTED_ROWS_MAX, prepare_usage,
-                                          convert_usage};
+    static const struct web_ui_list_definition list = {1, WEB_UI_REQUESTS_MAX, SORTED_ROWS_MAX,
+                                                       prepare_namespace_usage_request,
+                                                       namespace_usage_to_json};
 
-    return page_query_list(q, &list, arguments);
+    return web_ui_query_list(q, &list, arguments);
 }
 
 /* ---- objects ---- */
 
-static bool prepare_objects(struct page_query *q, const struct page_arguments *arguments,
-                            unsigned type, struct vxc_request *request)
+static bool prepare_object_list_request(struct web_ui_query *q,
+                                        const struct web_ui_arguments *arguments, unsigned type,
+                                        struct vxc_request *request)
 {
     (void)q;
     request->operation = types[type].list;
@@ -92,39 +96,39 @@ static bool prepare_objects(struct page_query *q, const struct page_arguments *a
     return true;
 }
 
-static json_t *convert_object(struct page_query *q, const struct page_arguments *arguments,
+static json_t *object_to_json(struct web_ui_query *q, const struct web_ui_arguments *arguments,
                               unsigned type, struct vxc_bytes name, struct vxc_bytes sizes)
 {
     (void)q;
-    if (!page_has_prefix(name, arguments->prefix)) {
+    if (!web_ui_has_prefix(name, arguments->prefix)) {
         return NULL;
     }
-    json_t *row = named_row(name);
+    json_t *row = create_row_with_name(name);
 
-    page_add_text(row, "type", vxc_text(types[type].name));
+    web_ui_json_add_text(row, "type", vxc_text(types[type].name));
     if (type != COUNTER) {
         struct vxc_reader reader = vxc_reader(vxc_slice_of(sizes));
 
-        page_add_number(row, "entries", vxc_reader_u64(&reader));
-        page_add_number(row, "bytes", vxc_reader_u64(&reader));
+        web_ui_json_add_number(row, "entries", vxc_reader_u64(&reader));
+        web_ui_json_add_number(row, "bytes", vxc_reader_u64(&reader));
     }
     return row;
 }
 
-int page_list_objects(struct page_query *q, const struct page_arguments *arguments)
+int web_ui_list_objects(struct web_ui_query *q, const struct web_ui_arguments *arguments)
 {
-    static const struct page_list list = {TYPES, PAGE_REQUESTS_MAX, SORTED_ROWS_MAX,
-                                          prepare_objects, convert_object};
-    const int rv = page_query_select_namespace(q, arguments->namespace_name);
+    static const struct web_ui_list_definition list = {TYPES, WEB_UI_REQUESTS_MAX, SORTED_ROWS_MAX,
+                                                       prepare_object_list_request, object_to_json};
+    const int rv = web_ui_query_select_namespace(q, arguments->namespace_name);
 
-    return rv != 0 ? rv : page_query_list(q, &list, arguments);
+    return rv != 0 ? rv : web_ui_query_list(q, &list, arguments);
 }
 
 /* ---- keys and values ---- */
 
 /* Returns an object with "type" and at most size_max bytes of "text". Untagged or malformed bytes
  * are shown as stored. */
-static json_t *decoded_json(struct vxc_bytes stored, size_t size_max)
+static json_t *tagged_value_to_json(struct vxc_bytes stored, size_t size_max)
 {
     const struct vxc_value value = vxc_value_parse(vxc_slice_of(stored));
     char type[VXC_VALUE_TYPE_SIZE];
@@ -132,11 +136,12 @@ static json_t *decoded_json(struct vxc_bytes stored, size_t size_max)
     json_t *row = json_object();
 
     if (value.problem == NULL && vxc_value_text(&value, size_max, &text) == 0) {
-        page_put(row, "text", page_text_up_to(vxc_bytes(text.data, text.size), SIZE_MAX));
+        web_ui_json_set(row, "text",
+                        web_ui_bytes_to_json_string(vxc_bytes(text.data, text.size), SIZE_MAX));
     } else {
-        page_put(row, "text", page_text_up_to(stored, size_max));
+        web_ui_json_set(row, "text", web_ui_bytes_to_json_string(stored, size_max));
     }
-    page_add_text(row, "type", vxc_text(vxc_value_type(&value, type)));
+    web_ui_json_add_text(row, "type", vxc_text(vxc_value_type(&value, type)));
     vxc_buffer_free(&text);
     return row;
 }
@@ -144,10 +149,11 @@ static json_t *decoded_json(struct vxc_bytes stored, size_t size_max)
 /* Keys may start with a type tag, so the search has several parts. Part 0 finds the prefix as
  * typed, and each further part finds it after one type tag. q->scratch holds the current part's
  * prefix. */
-static bool prepare_keys(struct page_query *q, const struct page_arguments *arguments,
-                         unsigned part, struct vxc_request *request)
+static bool prepare_key_scan_request(struct web_ui_query *q,
+                                     const struct web_ui_arguments *arguments, unsigned part,
+                                     struct vxc_request *request)
 {
-    const int type = type_of(arguments);
+    const int type = requested_object_type(arguments);
 
     if (vxc_value_key_prefix((char)(part == 0 ? 0 : VXC_VALUE_KEY_TAGS[part - 1]),
                              vxc_slice_of(arguments->prefix), &q->scratch) != 0) {
@@ -160,38 +166,39 @@ static bool prepare_keys(struct page_query *q, const struct page_arguments *argu
     return true;
 }
 
-static json_t *convert_key(struct page_query *q, const struct page_arguments *arguments,
+static json_t *key_to_json(struct web_ui_query *q, const struct web_ui_arguments *arguments,
                            unsigned part, struct vxc_bytes key, struct vxc_bytes timed)
 {
     (void)part;
-    if (!page_has_prefix(key, vxc_bytes(q->scratch.data, q->scratch.size))) {
+    if (!web_ui_has_prefix(key, vxc_bytes(q->scratch.data, q->scratch.size))) {
         return NULL;
     }
-    json_t *row = decoded_json(key, PAGE_TEXT_MAX);
+    json_t *row = tagged_value_to_json(key, WEB_UI_TEXT_MAX);
 
-    page_add_ref(row, "ref", key);
-    if (type_of(arguments) == MAP && timed.size >= EXPIRY_SIZE) {
-        page_add_number(row, "expires_ms", vxc_load_u64(timed.data));
-        page_add_number(row, "bytes", timed.size - EXPIRY_SIZE);
+    web_ui_json_add_url_encoded(row, "ref", key);
+    if (requested_object_type(arguments) == MAP && timed.size >= EXPIRY_SIZE) {
+        web_ui_json_add_number(row, "expires_ms", vxc_load_u64(timed.data));
+        web_ui_json_add_number(row, "bytes", timed.size - EXPIRY_SIZE);
     }
     return row;
 }
 
-int page_list_keys(struct page_query *q, const struct page_arguments *arguments)
+int web_ui_list_keys(struct web_ui_query *q, const struct web_ui_arguments *arguments)
 {
-    static const struct page_list list = {sizeof VXC_VALUE_KEY_TAGS, PAGE_REQUESTS_MAX,
-                                          PAGE_ROWS_MAX, prepare_keys, convert_key};
+    static const struct web_ui_list_definition list = {sizeof VXC_VALUE_KEY_TAGS,
+                                                       WEB_UI_REQUESTS_MAX, WEB_UI_ROWS_MAX,
+                                                       prepare_key_scan_request, key_to_json};
 
-    if (type_of(arguments) >= COUNTER || arguments->name.size == 0) {
+    if (requested_object_type(arguments) >= COUNTER || arguments->name.size == 0) {
         return vxc_error_set(q->err, VXC_EINVAL,
                              "a list of keys needs a name, and the type map, set or multimap");
     }
-    const int rv = page_query_select_namespace(q, arguments->namespace_name);
+    const int rv = web_ui_query_select_namespace(q, arguments->namespace_name);
 
-    return rv != 0 ? rv : page_query_list(q, &list, arguments);
+    return rv != 0 ? rv : web_ui_query_list(q, &list, arguments);
 }
 
-static void add_values(struct page_query *q, int type, const struct vxc_reply *reply)
+static void add_values(struct web_ui_query *q, int type, const struct vxc_reply *reply)
 {
     struct vxc_rows rows = reply->rows;
     struct vxc_bytes key, value;
@@ -201,20 +208,20 @@ static void add_values(struct page_query *q, int type, const struct vxc_reply *r
         const size_t size_max = VALUE_TEXT_MAX / (rows.count > 0 ? rows.count : 1);
 
         while (vxc_rows_next(&rows, &key, &value)) {
-            (void)json_array_append_new(q->rows, decoded_json(value, size_max));
+            (void)json_array_append_new(q->rows, tagged_value_to_json(value, size_max));
         }
-        page_add_number(q->result, "more", reply->next.data != NULL);
+        web_ui_json_add_number(q->result, "more", reply->next.data != NULL);
     } else if (reply->found && type == MAP) {
-        (void)json_array_append_new(q->rows, decoded_json(reply->value, VALUE_TEXT_MAX));
+        (void)json_array_append_new(q->rows, tagged_value_to_json(reply->value, VALUE_TEXT_MAX));
     } else if (reply->found) {
         (void)snprintf(number, sizeof number, "%" PRId64, reply->number);
         (void)json_array_append_new(q->rows, json_pack("{s:s}", "text", number));
     }
 }
 
-int page_list_value(struct page_query *q, const struct page_arguments *arguments)
+int web_ui_read_value(struct web_ui_query *q, const struct web_ui_arguments *arguments)
 {
-    const int type = type_of(arguments);
+    const int type = requested_object_type(arguments);
     const struct vxc_reply *reply;
 
     if (type == TYPES || type == SET || arguments->name.size == 0 ||
@@ -224,12 +231,12 @@ int page_list_value(struct page_query *q, const struct page_arguments *arguments
             "a value needs a name, and the type counter, or map or multimap and a key");
     }
     struct vxc_request request = vxc_request(types[type].get);
-    int rv = page_query_select_namespace(q, arguments->namespace_name);
+    int rv = web_ui_query_select_namespace(q, arguments->namespace_name);
 
     request.name = arguments->name;
     request.key = arguments->key;
-    request.limit_rows = PAGE_ROWS_MAX;
-    rv = rv != 0 ? rv : page_query_call(q, &request, &reply);
+    request.limit_rows = WEB_UI_ROWS_MAX;
+    rv = rv != 0 ? rv : web_ui_query_call(q, &request, &reply);
     if (rv != 0) {
         return rv;
     }

@@ -15,8 +15,9 @@ enum {
 
 enum { AWAITED, HELD, LOCK_PARTS };
 
-static bool prepare_locks(struct page_query *q, const struct page_arguments *arguments,
-                          unsigned part, struct vxc_request *request)
+static bool prepare_lock_search_request(struct web_ui_query *q,
+                                        const struct web_ui_arguments *arguments, unsigned part,
+                                        struct vxc_request *request)
 {
     (void)q;
     request->operation = VXC_CALL_LOCK_SEARCH;
@@ -25,32 +26,34 @@ static bool prepare_locks(struct page_query *q, const struct page_arguments *arg
     return true;
 }
 
-static json_t *convert_lock(struct page_query *q, const struct page_arguments *arguments,
-                            unsigned part, struct vxc_bytes name, struct vxc_bytes record)
+static json_t *lock_row_to_json(struct web_ui_query *q, const struct web_ui_arguments *arguments,
+                                unsigned part, struct vxc_bytes name, struct vxc_bytes record)
 {
     struct vxc_message m;
 
     (void)q;
-    if (!page_has_prefix(name, arguments->prefix) ||
+    if (!web_ui_has_prefix(name, arguments->prefix) ||
         vxc_message_decode(VXC_KIND_LOCK_INFO, vxc_slice_of(record), &m) != 0 ||
         (part == HELD && m.lock_info.waiting > 0)) {
         return NULL;
     }
-    return page_lock(&m.lock_info);
+    return web_ui_lock_to_json(&m.lock_info);
 }
 
-int page_list_locks(struct page_query *q, const struct page_arguments *arguments)
+int web_ui_list_locks(struct web_ui_query *q, const struct web_ui_arguments *arguments)
 {
-    static const struct page_list list = {LOCK_PARTS, LOCK_REQUESTS_MAX, PAGE_ROWS_MAX,
-                                          prepare_locks, convert_lock};
+    static const struct web_ui_list_definition list = {LOCK_PARTS, LOCK_REQUESTS_MAX,
+                                                       WEB_UI_ROWS_MAX, prepare_lock_search_request,
+                                                       lock_row_to_json};
 
-    return page_query_list(q, &list, arguments);
+    return web_ui_query_list(q, &list, arguments);
 }
 
 /* ---- nodes ---- */
 
-static bool prepare_nodes(struct page_query *q, const struct page_arguments *arguments,
-                          unsigned part, struct vxc_request *request)
+static bool prepare_node_search_request(struct web_ui_query *q,
+                                        const struct web_ui_arguments *arguments, unsigned part,
+                                        struct vxc_request *request)
 {
     (void)q, (void)arguments, (void)part;
     request->operation = VXC_CALL_SESSION_LIST;
@@ -59,8 +62,9 @@ static bool prepare_nodes(struct page_query *q, const struct page_arguments *arg
 }
 
 /* Also appends the namespace and id of the node to q->scratch. */
-static json_t *convert_node(struct page_query *q, const struct page_arguments *arguments,
-                            unsigned part, struct vxc_bytes id, struct vxc_bytes record)
+static json_t *application_node_to_json(struct web_ui_query *q,
+                                        const struct web_ui_arguments *arguments, unsigned part,
+                                        struct vxc_bytes id, struct vxc_bytes record)
 {
     struct vxc_message m;
     const struct vxc_msg_session_info *s = &m.session_info;
@@ -78,28 +82,30 @@ static json_t *convert_node(struct page_query *q, const struct page_arguments *a
         vxc_buffer_put_bytes(&q->scratch, s->node_id) != 0) {
         return NULL;
     }
-    json_t *node = page_session(s);
+    json_t *node = web_ui_session_to_json(s);
 
-    page_add_ref(node, "namespace_ref", namespace_name);
-    page_add_ref(node, "ref", vxc_bytes_of(s->node_id));
+    web_ui_json_add_url_encoded(node, "namespace_ref", namespace_name);
+    web_ui_json_add_url_encoded(node, "ref", vxc_bytes_of(s->node_id));
     return node;
 }
 
 /* The Vert.x manager stores {"host": …, "port": …}; other clients store anything. */
-static void add_event_bus(json_t *node, struct vxc_bytes info)
+static void add_event_bus_endpoint(json_t *node, struct vxc_bytes info)
 {
     json_t *json = info.size <= NODE_INFO_MAX ? json_loadb(info.data, info.size, 0, NULL) : NULL;
 
-    page_add_text(node, "bus_host", vxc_text(page_string(json, "host")));
-    page_add_number(node, "bus_port", (uint64_t)json_integer_value(json_object_get(json, "port")));
+    web_ui_json_add_text(node, "bus_host", vxc_text(web_ui_json_get_string(json, "host")));
+    web_ui_json_add_number(node, "bus_port",
+                           (uint64_t)json_integer_value(json_object_get(json, "port")));
     json_decref(json);
 }
 
-int page_list_nodes(struct page_query *q, const struct page_arguments *arguments)
+int web_ui_list_nodes(struct web_ui_query *q, const struct web_ui_arguments *arguments)
 {
-    static const struct page_list list = {1, PAGE_REQUESTS_MAX, PAGE_ROWS_MAX, prepare_nodes,
-                                          convert_node};
-    int rv = page_query_list(q, &list, arguments);
+    static const struct web_ui_list_definition list = {1, WEB_UI_REQUESTS_MAX, WEB_UI_ROWS_MAX,
+                                                       prepare_node_search_request,
+                                                       application_node_to_json};
+    int rv = web_ui_query_list(q, &list, arguments);
     struct vxc_reader names = vxc_reader(vxc_buffer_slice(&q->scratch));
 
     for (size_t done = 0; rv == 0 && done < json_array_size(q->rows);) {
@@ -112,15 +118,15 @@ int page_list_nodes(struct page_query *q, const struct page_arguments *arguments
             struct vxc_request request = vxc_request(VXC_CALL_NODE_GET);
 
             /* Switches to the node's namespace, which exists because it has a session. */
-            (void)vxc_local_client_hello(q->client, vxc_text(""),
-                                         vxc_bytes_of(vxc_reader_bytes(&names)));
+            (void)vxc_local_client_add_hello(q->client, vxc_text(""),
+                                             vxc_bytes_of(vxc_reader_bytes(&names)));
             request.key = vxc_bytes_of(vxc_reader_bytes(&names));
-            numbers[count] = vxc_local_client_request(q->client, &request);
+            numbers[count] = vxc_local_client_add_stale_ok(q->client, &request);
         }
-        rv = page_query_await(q, numbers[0], NULL);
+        rv = web_ui_query_await(q, numbers[0], NULL);
         for (size_t i = 0; rv == 0 && i < count; i++) {
-            add_event_bus(json_array_get(q->rows, done++),
-                          vxc_local_client_reply(q->client, numbers[i])->value);
+            add_event_bus_endpoint(json_array_get(q->rows, done++),
+                                   vxc_local_client_reply(q->client, numbers[i])->value);
         }
     }
     return rv;
@@ -128,8 +134,9 @@ int page_list_nodes(struct page_query *q, const struct page_arguments *arguments
 
 /* ---- addresses ---- */
 
-static bool prepare_addresses(struct page_query *q, const struct page_arguments *arguments,
-                              unsigned part, struct vxc_request *request)
+static bool prepare_address_list_request(struct web_ui_query *q,
+                                         const struct web_ui_arguments *arguments, unsigned part,
+                                         struct vxc_request *request)
 {
     (void)q, (void)part;
     request->operation = VXC_CALL_REGISTRATION_LIST;
@@ -138,7 +145,7 @@ static bool prepare_addresses(struct page_query *q, const struct page_arguments 
 }
 
 /* "nodes" has the consumer counts of the first CONSUMERS_MAX nodes; "consumers" is the total. */
-static json_t *convert_address(struct page_query *q, const struct page_arguments *arguments,
+static json_t *address_to_json(struct web_ui_query *q, const struct web_ui_arguments *arguments,
                                unsigned part, struct vxc_bytes address, struct vxc_bytes record)
 {
     bool is_wanted = arguments->key.data == NULL;
@@ -146,23 +153,23 @@ static json_t *convert_address(struct page_query *q, const struct page_arguments
     struct vxc_list consumers;
 
     (void)q, (void)part;
-    if (!page_has_prefix(address, arguments->prefix) ||
+    if (!web_ui_has_prefix(address, arguments->prefix) ||
         vxc_list_read_head(vxc_slice_of(record), &consumers.count, &consumers.raw) != 0) {
         return NULL;
     }
     json_t *out = json_object(), *nodes = json_object();
 
-    page_add_text(out, "name", address);
-    page_add_number(out, "consumers", consumers.count);
-    page_put(out, "nodes", json_incref(nodes));
+    web_ui_json_add_text(out, "name", address);
+    web_ui_json_add_number(out, "consumers", consumers.count);
+    web_ui_json_set(out, "nodes", json_incref(nodes));
     while (vxc_list_next_pair(&consumers, &node_id, &registration)) {
-        json_t *text = page_text(vxc_bytes_of(node_id));
+        json_t *text = web_ui_name_to_json(vxc_bytes_of(node_id));
         const char *name = json_string_value(text);
         const json_t *count = json_object_get(nodes, name);
 
         is_wanted = is_wanted || vxc_slice_equal(node_id, vxc_slice_of(arguments->key));
         if (count != NULL || json_object_size(nodes) < CONSUMERS_MAX) {
-            page_add_number(nodes, name, (uint64_t)json_integer_value(count) + 1);
+            web_ui_json_add_number(nodes, name, (uint64_t)json_integer_value(count) + 1);
         }
         json_decref(text);
     }
@@ -174,38 +181,38 @@ static json_t *convert_address(struct page_query *q, const struct page_arguments
     return out;
 }
 
-int page_list_addresses(struct page_query *q, const struct page_arguments *arguments)
+int web_ui_list_addresses(struct web_ui_query *q, const struct web_ui_arguments *arguments)
 {
-    static const struct page_list list = {1, PAGE_REQUESTS_MAX, PAGE_ROWS_MAX, prepare_addresses,
-                                          convert_address};
-    const int rv = page_query_select_namespace(q, arguments->namespace_name);
+    static const struct web_ui_list_definition list = {
+        1, WEB_UI_REQUESTS_MAX, WEB_UI_ROWS_MAX, prepare_address_list_request, address_to_json};
+    const int rv = web_ui_query_select_namespace(q, arguments->namespace_name);
 
-    return rv != 0 ? rv : page_query_list(q, &list, arguments);
+    return rv != 0 ? rv : web_ui_query_list(q, &list, arguments);
 }
 
 /* ---- the lists of /v1/page ---- */
 
-void page_lists_add(struct vxc_node *node, json_t *data, json_t *member)
+void web_ui_add_overview_lists(struct vxc_node *node, json_t *data, json_t *member)
 {
-    const struct vxc_request sessions = page_sessions_request();
-    const struct vxc_request by_requests = page_clients_request(false);
-    const struct vxc_request by_bytes = page_clients_request(true);
-    struct page_query q;
+    const struct vxc_request sessions = web_ui_sessions_request();
+    const struct vxc_request by_requests = web_ui_clients_request(false);
+    const struct vxc_request by_bytes = web_ui_clients_request(true);
+    struct web_ui_query q;
     struct vxc_error err;
 
-    if (page_query_open(&q, node, PAGE_DATA_TIMEOUT_MS, &err) == 0) {
-        const int first = vxc_local_client_request(q.client, &by_requests);
-        const int second = vxc_local_client_request(q.client, &by_bytes);
+    if (web_ui_query_open(&q, node, WEB_UI_OVERVIEW_TIMEOUT_MS, &err) == 0) {
+        const int first = vxc_local_client_add_stale_ok(q.client, &by_requests);
+        const int second = vxc_local_client_add_stale_ok(q.client, &by_bytes);
         const struct vxc_reply *reply;
 
-        if (page_query_call(&q, &sessions, &reply) == 0) {
-            page_put(data, "sessions", page_sessions(reply));
+        if (web_ui_query_call(&q, &sessions, &reply) == 0) {
+            web_ui_json_set(data, "sessions", web_ui_sessions_to_json(reply));
         }
-        page_set_clients(member, vxc_local_client_reply(q.client, first));
-        page_merge_clients(member, vxc_local_client_reply(q.client, second));
-        if (page_list_locks(&q, &(struct page_arguments){0}) == 0) {
-            page_put(data, "locks", json_incref(q.rows));
+        web_ui_set_clients(member, vxc_local_client_reply(q.client, first));
+        web_ui_merge_clients(member, vxc_local_client_reply(q.client, second));
+        if (web_ui_list_locks(&q, &(struct web_ui_arguments){0}) == 0) {
+            web_ui_json_set(data, "locks", json_incref(q.rows));
         }
     }
-    page_query_close(&q);
+    web_ui_query_close(&q);
 }

@@ -6,13 +6,13 @@
 
 /* Adds "locks" and "sessions" to the overview `data`, and "clients" to this node's `member`, which
  * may be NULL. A list that the node does not provide in time is omitted. */
-void page_lists_add(struct vxc_node *node, json_t *data, json_t *member);
+void web_ui_add_overview_lists(struct vxc_node *node, json_t *data, json_t *member);
 
 /* The held locks of all namespaces, first those with waiters. Arguments: prefix. */
-int page_list_locks(struct page_query *query, const struct page_arguments *arguments);
+int web_ui_list_locks(struct web_ui_query *query, const struct web_ui_arguments *arguments);
 /* The sessions that have a node entry. Arguments: namespace (absent = all). */
-int page_list_nodes(struct page_query *query, const struct page_arguments *arguments);
+int web_ui_list_nodes(struct web_ui_query *query, const struct web_ui_arguments *arguments);
 /* Addresses with their consumers. Arguments: namespace, prefix, key (only this node's). */
-int page_list_addresses(struct page_query *query, const struct page_arguments *arguments);
+int web_ui_list_addresses(struct web_ui_query *query, const struct web_ui_arguments *arguments);
 
 #endif

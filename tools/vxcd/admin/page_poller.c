@@ -79,20 +79,20 @@ static void on_sessions(struct vxc_status_poll_row *row, const struct vxc_reply 
 {
     (void)json_object_del(row->data, "sessions");
     if (reply->code == 0) {
-        page_put(row->data, "sessions", page_sessions(reply));
+        web_ui_json_set(row->data, "sessions", web_ui_sessions_to_json(reply));
     } else if (reply->code == VXC_EDENIED) {
-        page_put(row->data, "sessions", json_null());
+        web_ui_json_set(row->data, "sessions", json_null());
     }
 }
 
 static void on_clients_by_requests(struct vxc_status_poll_row *row, const struct vxc_reply *reply)
 {
-    page_set_clients(row->data, reply);
+    web_ui_set_clients(row->data, reply);
 }
 
 static void on_clients_by_bytes(struct vxc_status_poll_row *row, const struct vxc_reply *reply)
 {
-    page_merge_clients(row->data, reply);
+    web_ui_merge_clients(row->data, reply);
 }
 
 /* Requests the session and client lists before the status, so that a viewer that waits for the
@@ -109,17 +109,18 @@ static void poll_member(struct vxc_status_poll_row *row, bool is_primary)
     if (!is_primary) {
         (void)json_object_del(row->data, "sessions");
     } else if (!json_is_null(json_object_get(row->data, "sessions"))) {
-        (void)vxc_status_poll_submit(poller, row, page_sessions_request(), on_sessions);
+        (void)vxc_status_poll_submit(poller, row, web_ui_sessions_request(), on_sessions);
     }
-    if (!page_clients_are_refused(row->data)) {
-        (void)vxc_status_poll_submit(poller, row, page_clients_request(false),
+    if (!web_ui_client_list_was_refused(row->data)) {
+        (void)vxc_status_poll_submit(poller, row, web_ui_clients_request(false),
                                      on_clients_by_requests);
-        (void)vxc_status_poll_submit(poller, row, page_clients_request(true), on_clients_by_bytes);
+        (void)vxc_status_poll_submit(poller, row, web_ui_clients_request(true),
+                                     on_clients_by_bytes);
     }
     (void)vxc_status_poll_request(poller, row); /* the row records a failure */
 }
 
-static bool is_listed(const struct vxc_status_poll_row *row)
+static bool is_in_latest_member_list(const struct vxc_status_poll_row *row)
 {
     const json_t *member;
     size_t i;
@@ -127,7 +128,7 @@ static bool is_listed(const struct vxc_status_poll_row *row)
     json_array_foreach(state.members, i, member)
     {
         if (vxc_status_number(member, "id") == row->id) {
-            return strcmp(page_string(member, "address"), row->address) == 0;
+            return strcmp(web_ui_json_get_string(member, "address"), row->address) == 0;
         }
     }
     return false;
@@ -140,7 +141,7 @@ static void poll_members(void)
     size_t i;
 
     for (i = poller->count; i > 0; i--) {
-        if (!is_listed(&poller->rows[i - 1])) {
+        if (!is_in_latest_member_list(&poller->rows[i - 1])) {
             vxc_status_poll_remove(poller, i - 1);
         }
     }
@@ -150,10 +151,10 @@ static void poll_members(void)
         struct vxc_status_poll_row *row = find_row(member);
 
         if (row == NULL && id != state.own_id) {
-            row = vxc_status_poll_add(poller, id, page_string(member, "address"));
+            row = vxc_status_poll_add(poller, id, web_ui_json_get_string(member, "address"));
         }
-        if (row != NULL && state.viewed_ms >= row->requested_ms + PAGE_POLLER_INTERVAL_MS) {
-            poll_member(row, strcmp(page_string(member, "role"), "primary") == 0);
+        if (row != NULL && state.viewed_ms >= row->requested_ms + WEB_UI_POLLER_INTERVAL_MS) {
+            poll_member(row, strcmp(web_ui_json_get_string(member, "role"), "primary") == 0);
         }
     }
     json_decref(state.members);
@@ -163,7 +164,7 @@ static void poll_members(void)
 static void wait_for_io(void)
 {
     struct pollfd fds[VXC_STATUS_POLL_MAX + 1] = {{.fd = state.wake, .events = POLLIN}};
-    int64_t timeout_ms = PAGE_POLLER_IDLE_MS;
+    int64_t timeout_ms = WEB_UI_POLLER_IDLE_MS;
     const nfds_t count = vxc_status_poll_fds(state.poller, fds + 1, &timeout_ms);
     uint64_t wakes;
 
@@ -184,14 +185,14 @@ static void *poller_thread(void *unused)
     struct vxc_status_poll poller = {.endpoints = "",
                                      /* this name is accepted above the connection limit */
                                      .client_name = "vxc status",
-                                     .timeout_ms = PAGE_POLLER_TIMEOUT_MS,
+                                     .timeout_ms = WEB_UI_POLLER_TIMEOUT_MS,
                                      .is_continuous = true,
                                      .free_data = free_lists,
                                      .configure = configure_client};
 
     (void)pthread_mutex_lock(&state.lock);
     state.poller = &poller;
-    while (!state.must_stop && vxc_clock_now_ms() - state.viewed_ms < PAGE_POLLER_IDLE_MS) {
+    while (!state.must_stop && vxc_clock_now_ms() - state.viewed_ms < WEB_UI_POLLER_IDLE_MS) {
         if (state.is_token_new) {
             apply_token();
         }
@@ -221,10 +222,10 @@ static void wake(void)
 
 /* The poller keeps its token while any viewer presents it, so that viewers with different tokens
  * cause no reconnects. */
-static void offer_token(const char *token)
+static void adopt_viewer_token_if_free(const char *token)
 {
     const bool is_vacant =
-        state.token[0] == '\0' || state.viewed_ms - state.token_ms >= PAGE_POLLER_IDLE_MS;
+        state.token[0] == '\0' || state.viewed_ms - state.token_ms >= WEB_UI_POLLER_IDLE_MS;
 
     if (is_vacant && strcmp(state.token, token) != 0) {
         explicit_bzero(state.token, sizeof state.token);
@@ -247,7 +248,7 @@ static void start_thread(void)
 }
 
 /* Members whose last request failed are not awaited. */
-static bool expects_response(void)
+static bool has_outstanding_poll(void)
 {
     for (size_t i = 0; state.poller != NULL && i < state.poller->count; i++) {
         const struct vxc_status_poll_row *row = &state.poller->rows[i];
@@ -259,24 +260,25 @@ static bool expects_response(void)
     return state.members != NULL;
 }
 
-static void add_member(json_t *member, const struct page_viewer *viewer, struct vxc_status *status,
-                       struct vxc_observation *node)
+static void add_member(json_t *member, const struct web_ui_viewer *viewer,
+                       struct vxc_status *status, struct vxc_polled_node *node)
 {
     const struct vxc_status_poll_row *row = find_row(member);
     const uint64_t age_ms = row != NULL ? vxc_clock_now_ms() - row->sampled_ms : 0;
 
-    if (row == NULL || row->status == NULL || age_ms >= PAGE_POLLER_AGE_MS_MAX) {
-        page_put(member, "why",
-                 page_line(row != NULL && row->err.code != 0 ? row->err.text : "no response yet"));
+    if (row == NULL || row->status == NULL || age_ms >= WEB_UI_POLLER_AGE_MS_MAX) {
+        web_ui_json_set(member, "why",
+                        web_ui_log_line_to_json(
+                            row != NULL && row->err.code != 0 ? row->err.text : "no response yet"));
         return;
     }
     *status = *row->parsed;
     node->status = status;
     node->age_ms = age_ms;
-    json_t *figures = page_member_stats(row->status, status), *lists = json_deep_copy(row->data);
+    json_t *figures = web_ui_member_stats(row->status, status), *lists = json_deep_copy(row->data);
 
     /* Copies, because the thread changes reference counts and lists after the lock is released. */
-    page_put(member, "figures", json_deep_copy(figures));
+    web_ui_json_set(member, "figures", json_deep_copy(figures));
     json_decref(figures);
     /* A viewer without access must not benefit from another viewer's token. */
     if (json_is_null(json_object_get(lists, "sessions")) ||
@@ -287,8 +289,8 @@ static void add_member(json_t *member, const struct page_viewer *viewer, struct 
     json_decref(lists);
 }
 
-void page_poller_add_results(json_t *members, uint64_t own_id, const struct page_viewer *viewer,
-                             struct vxc_status *statuses, struct vxc_observation *nodes)
+void web_ui_poller_add_results(json_t *members, uint64_t own_id, const struct web_ui_viewer *viewer,
+                               struct vxc_status *statuses, struct vxc_polled_node *nodes)
 {
     json_t *member;
     size_t i;
@@ -301,13 +303,13 @@ void page_poller_add_results(json_t *members, uint64_t own_id, const struct page
     state.members = json_deep_copy(members);
     state.own_id = own_id;
     state.viewed_ms = vxc_clock_now_ms();
-    offer_token(viewer->token);
+    adopt_viewer_token_if_free(viewer->token);
     if (!state.is_running) {
         start_thread();
     }
     wake();
-    while (expects_response() &&
-           vxc_thread_wait(&state.polled, &state.lock, state.viewed_ms + PAGE_POLLER_WAIT_MS)) {
+    while (has_outstanding_poll() &&
+           vxc_thread_wait(&state.polled, &state.lock, state.viewed_ms + WEB_UI_POLLER_WAIT_MS)) {
     }
     json_array_foreach(members, i, member)
     {
@@ -320,13 +322,13 @@ void page_poller_add_results(json_t *members, uint64_t own_id, const struct page
 
 /* ---- setup and teardown ---- */
 
-void page_poller_init(const char *tls)
+void web_ui_poller_init(const char *tls)
 {
     (void)snprintf(state.tls, sizeof state.tls, "%s", tls);
     state.wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 }
 
-void page_poller_deinit(void)
+void web_ui_poller_deinit(void)
 {
     (void)pthread_mutex_lock(&state.lock);
     state.must_stop = true;

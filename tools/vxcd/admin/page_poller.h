@@ -1,8 +1,9 @@
 /* Runs the status poller on a thread, while the web UI has viewers.
  *
- * The thread starts with the first request for the web UI's overview and exits PAGE_POLLER_IDLE_MS
- * after the last one. It connects to the other members with this node's certificate, and with the
- * token of a current viewer if there is one. Like the signal handlers, it exists once per process.
+ * The thread starts with the first request for the web UI's overview and exits
+ * WEB_UI_POLLER_IDLE_MS after the last one. It connects to the other members with this node's
+ * certificate, and with the token of a current viewer if there is one. Like the signal handlers, it
+ * exists once per process.
  */
 #ifndef VXC_TOOLS_VXCD_ADMIN_PAGE_POLLER_H
 #define VXC_TOOLS_VXCD_ADMIN_PAGE_POLLER_H
@@ -13,22 +14,22 @@
 #include <jansson.h>
 
 enum {
-    PAGE_POLLER_INTERVAL_MS = 500, /* minimum interval between two polls of a member */
-    PAGE_POLLER_WAIT_MS = 60,      /* how long a viewer waits for members that responded before */
-    PAGE_POLLER_TIMEOUT_MS = 1500, /* per request */
-    PAGE_POLLER_AGE_MS_MAX = 3000, /* older responses are not shown */
-    PAGE_POLLER_IDLE_MS = 5000     /* the thread exits after this time without viewers */
+    WEB_UI_POLLER_INTERVAL_MS = 500, /* minimum interval between two polls of a member */
+    WEB_UI_POLLER_WAIT_MS = 60,      /* how long a viewer waits for members that responded before */
+    WEB_UI_POLLER_TIMEOUT_MS = 1500, /* per request */
+    WEB_UI_POLLER_AGE_MS_MAX = 3000, /* older responses are not shown */
+    WEB_UI_POLLER_IDLE_MS = 5000     /* the thread exits after this time without viewers */
 };
 
 /* `tls` is the directory of the node's certificate, or "" for plaintext; it is copied. As for any
  * client, VERTX_CLUSTER_TLS_NAME overrides the name that the members' certificates must have. */
-void page_poller_init(const char *tls);
-void page_poller_deinit(void); /* joins the thread */
+void web_ui_poller_init(const char *tls);
+void web_ui_poller_deinit(void); /* joins the thread */
 
 /* Adds "figures" (page_stats.h) and "clients" (page_records.h) to each of `members` except
  * `own_id`, or "why" if it has no status. The primary also gets "sessions". Member i's current
  * status is copied to statuses[i] and set in nodes[i]. Call from one thread at a time. */
-void page_poller_add_results(json_t *members, uint64_t own_id, const struct page_viewer *viewer,
-                             struct vxc_status *statuses, struct vxc_observation *nodes);
+void web_ui_poller_add_results(json_t *members, uint64_t own_id, const struct web_ui_viewer *viewer,
+                               struct vxc_status *statuses, struct vxc_polled_node *nodes);
 
 #endif

@@ -11,15 +11,16 @@
 #include <jansson.h>
 
 enum {
-    PAGE_DATA_TIMEOUT_MS =
+    WEB_UI_OVERVIEW_TIMEOUT_MS =
         250, /* timeout for the lists of /v1/page, which is polled every second */
-    PAGE_VIEW_TIMEOUT_MS = 1000, /* timeout for a view; health probes wait for the same thread */
-    PAGE_REQUESTS_MAX = 16, /* the usual requests_max of a list; allows one request per key type */
-    PAGE_READ_BYTES_MAX = 1 << 20, /* bytes after which a list reads no further page */
-    PAGE_ROWS_MAX = 100            /* rows per page of the web UI */
+    WEB_UI_VIEW_TIMEOUT_MS = 1000, /* timeout for a view; health probes wait for the same thread */
+    WEB_UI_REQUESTS_MAX =
+        16, /* the usual requests_max of a list; allows one request per key type */
+    WEB_UI_READ_BYTES_MAX = 1 << 20, /* bytes after which a list reads no further page */
+    WEB_UI_ROWS_MAX = 100            /* rows per page of the web UI */
 };
 
-struct page_query {
+struct web_ui_query {
     json_t *result; /* an object with "rows" */
     json_t *rows;
     struct vxc_local_client *client;
@@ -29,37 +30,37 @@ struct page_query {
 };
 
 /* A list that concatenates the pages of one or more requests. */
-struct page_list {
+struct web_ui_list_definition {
     unsigned parts;        /* the number of different requests */
     unsigned requests_max; /* most pages to read from the node */
     uint32_t rows_max;     /* no further page is read once there are this many rows */
     /* Fills in the request for part number `part`. False skips that part. */
-    bool (*prepare)(struct page_query *query, const struct page_arguments *arguments, unsigned part,
-                    struct vxc_request *request);
+    bool (*prepare)(struct web_ui_query *query, const struct web_ui_arguments *arguments,
+                    unsigned part, struct vxc_request *request);
     /* Converts a row to JSON; NULL omits it. */
-    json_t *(*convert)(struct page_query *query, const struct page_arguments *arguments,
+    json_t *(*convert)(struct web_ui_query *query, const struct web_ui_arguments *arguments,
                        unsigned part, struct vxc_bytes first, struct vxc_bytes second);
 };
 
 /* Close the query even if this fails. 0 or VXC_ENOMEM. */
-int page_query_open(struct page_query *query, struct vxc_node *node, uint64_t timeout_ms,
-                    struct vxc_error *err);
-void page_query_close(struct page_query *query);
+int web_ui_query_open(struct web_ui_query *query, struct vxc_node *node, uint64_t timeout_ms,
+                      struct vxc_error *err);
+void web_ui_query_close(struct web_ui_query *query);
 
 /* Sends the client's batch and waits for the reply to its request `number`. The batch's replies are
  * valid until the next request. `reply` may be NULL. */
-int page_query_await(struct page_query *query, int number, const struct vxc_reply **reply);
-int page_query_call(struct page_query *query, const struct vxc_request *request,
-                    const struct vxc_reply **reply);
+int web_ui_query_await(struct web_ui_query *query, int number, const struct vxc_reply **reply);
+int web_ui_query_call(struct web_ui_query *query, const struct vxc_request *request,
+                      const struct vxc_reply **reply);
 
 /* Selects the namespace of later requests. VXC_ENOTFOUND if it does not exist. */
-int page_query_select_namespace(struct page_query *query, struct vxc_bytes namespace_name);
+int web_ui_query_select_namespace(struct web_ui_query *query, struct vxc_bytes namespace_name);
 
 /* Appends the list to query->rows, from arguments->cursor. Sets "next" unless it is complete. */
-int page_query_list(struct page_query *query, const struct page_list *list,
-                    const struct page_arguments *arguments);
+int web_ui_query_list(struct web_ui_query *query, const struct web_ui_list_definition *list,
+                      const struct web_ui_arguments *arguments);
 
-bool page_has_prefix(struct vxc_bytes name, struct vxc_bytes prefix);
-bool page_argument_is(struct vxc_bytes argument, const char *text);
+bool web_ui_has_prefix(struct vxc_bytes name, struct vxc_bytes prefix);
+bool web_ui_argument_is(struct vxc_bytes argument, const char *text);
 
 #endif

@@ -37,7 +37,7 @@ static void add_nearly_reached_limit(json_t *out, const struct vxc_status *statu
 {
     for (const struct vxc_status_usage *b = status->bounds; b < status->bounds + VXC_STATUS_BOUNDS;
          b++) {
-        if (vxc_health_exceeds(b->used, b->limit, VXC_HEALTH_BOUND_PERCENT)) {
+        if (vxc_health_usage_exceeds_percent(b->used, b->limit, VXC_HEALTH_BOUND_PERCENT)) {
             (void)json_object_set_new(out, "full",
                                       json_pack("{s:s,s:I}", "bound", b->resource, "percent",
                                                 (json_int_t)(b->used * 100 / b->limit)));
@@ -45,7 +45,7 @@ static void add_nearly_reached_limit(json_t *out, const struct vxc_status *statu
     }
 }
 
-json_t *page_member_stats(const json_t *status, const struct vxc_status *parsed)
+json_t *web_ui_member_stats(const json_t *status, const struct vxc_status *parsed)
 {
     const json_t *latency = json_object_get(status, "latency");
     json_t *out = json_object();
@@ -72,7 +72,7 @@ static json_t *integer_or_null(int64_t number)
     return number < 0 ? json_null() : json_integer(number);
 }
 
-void page_add_diagnosis(json_t *data, const struct vxc_diagnosis *d)
+void web_ui_add_diagnosis(json_t *data, const struct vxc_diagnosis *d)
 {
     json_t *findings = json_array(), *lags = json_object(), *member;
     size_t i;
@@ -86,16 +86,18 @@ void page_add_diagnosis(json_t *data, const struct vxc_diagnosis *d)
     }
     json_array_foreach(json_object_get(data, "members"), i, member)
     {
-        page_put(member, "lost", json_boolean(vxc_diagnosis_is_lost(d, d->nodes[i].id)));
-        page_put(member, "behind",
-                 integer_or_null(vxc_status_entries_behind(d->topology.source, d->nodes[i].id)));
+        web_ui_json_set(member, "lost",
+                        json_boolean(vxc_diagnosis_cluster_lost_member(d, d->nodes[i].id)));
+        web_ui_json_set(
+            member, "behind",
+            integer_or_null(vxc_status_entries_behind(d->topology.source, d->nodes[i].id)));
     }
     for (const struct vxc_site *s = d->topology.sites; s < d->topology.sites + d->topology.count;
          s++) {
-        page_put(lags, s->name,
-                 json_pack("{s:o,s:b}", "lag_ms", integer_or_null((int64_t)s->lag_ms), "lagging",
-                           vxc_site_is_lagging(s)));
+        web_ui_json_set(lags, s->name,
+                        json_pack("{s:o,s:b}", "lag_ms", integer_or_null((int64_t)s->lag_ms),
+                                  "lagging", vxc_site_is_lagging(s)));
     }
-    page_put(data, "findings", findings);
-    page_put(data, "site_lags", lags);
+    web_ui_json_set(data, "findings", findings);
+    web_ui_json_set(data, "site_lags", lags);
 }

@@ -7,9 +7,9 @@
 #include <jansson.h>
 
 /* Extracts the fields that the web UI shows, about a tenth of the member's status. */
-json_t *page_member_stats(const json_t *status, const struct vxc_status *parsed);
+json_t *web_ui_member_stats(const json_t *status, const struct vxc_status *parsed);
 
 /* Adds the findings to `data`, and the derived table columns to its members and sites. */
-void page_add_diagnosis(json_t *data, const struct vxc_diagnosis *diagnosis);
+void web_ui_add_diagnosis(json_t *data, const struct vxc_diagnosis *diagnosis);
 
 #endif

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-json_t *page_text_up_to(struct vxc_bytes from, size_t size_max)
+json_t *web_ui_bytes_to_json_string(struct vxc_bytes from, size_t size_max)
 {
     const uint8_t *bytes = from.data;
     struct vxc_buffer text = {0};
@@ -35,38 +35,38 @@ json_t *page_text_up_to(struct vxc_bytes from, size_t size_max)
     return json;
 }
 
-json_t *page_text(struct vxc_bytes name)
+json_t *web_ui_name_to_json(struct vxc_bytes name)
 {
-    return page_text_up_to(name, PAGE_TEXT_MAX);
+    return web_ui_bytes_to_json_string(name, WEB_UI_TEXT_MAX);
 }
 
-json_t *page_line(const char *line)
+json_t *web_ui_log_line_to_json(const char *line)
 {
-    return page_text_up_to(vxc_text(line), PAGE_LINE_MAX);
+    return web_ui_bytes_to_json_string(vxc_text(line), WEB_UI_LOG_LINE_MAX);
 }
 
-void page_add_text(json_t *object, const char *name, struct vxc_bytes value)
+void web_ui_json_add_text(json_t *object, const char *name, struct vxc_bytes value)
 {
     if (value.size > 0) {
         /* out of memory omits the field */
-        (void)json_object_set_new_nocheck(object, name, page_text(value));
+        (void)json_object_set_new_nocheck(object, name, web_ui_name_to_json(value));
     }
 }
 
-void page_add_number(json_t *object, const char *name, uint64_t value)
+void web_ui_json_add_number(json_t *object, const char *name, uint64_t value)
 {
     if (value != 0) {
         (void)json_object_set_new_nocheck(object, name, json_integer((json_int_t)value));
     }
 }
 
-void page_add_ref(json_t *object, const char *name, struct vxc_bytes value)
+void web_ui_json_add_url_encoded(json_t *object, const char *name, struct vxc_bytes value)
 {
     const uint8_t *bytes = value.data;
-    char text[3 * PAGE_REF_MAX + 1];
+    char text[3 * WEB_UI_URL_NAME_MAX + 1];
     size_t used = 0;
 
-    if (value.size > PAGE_REF_MAX) {
+    if (value.size > WEB_UI_URL_NAME_MAX) {
         return;
     }
     for (size_t i = 0; i < value.size; i++) {
@@ -77,15 +77,15 @@ void page_add_ref(json_t *object, const char *name, struct vxc_bytes value)
             used += (size_t)snprintf(text + used, 4, "%%%02X", bytes[i]);
         }
     }
-    page_put(object, name, json_stringn_nocheck(text, used));
+    web_ui_json_set(object, name, json_stringn_nocheck(text, used));
 }
 
-void page_put(json_t *object, const char *name, json_t *value)
+void web_ui_json_set(json_t *object, const char *name, json_t *value)
 {
     (void)json_object_set_new_nocheck(object, name, value);
 }
 
-const char *page_string(const json_t *object, const char *name)
+const char *web_ui_json_get_string(const json_t *object, const char *name)
 {
     const char *text = json_string_value(json_object_get(object, name));
 

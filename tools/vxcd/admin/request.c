@@ -42,22 +42,23 @@ unsigned request_header_count(const struct request *r, const char *name)
 
 /* ---- path and query ---- */
 
-struct part {
+struct url_component {
     char *text;  /* owned; decoded */
     size_t size; /* more than its strlen() if it contains a NUL */
 };
 
-static const struct part *parts_of(const struct request *r, size_t *count)
+static const struct url_component *url_components_of(const struct request *r, size_t *count)
 {
-    *count = r->parts.size / sizeof(struct part);
-    return (const struct part *)r->parts.data;
+    *count = r->parts.size / sizeof(struct url_component);
+    return (const struct url_component *)r->parts.data;
 }
 
 /* False: out of memory. */
-static bool add_part(struct request *r, const char *encoded, size_t size, bool plus_is_space)
+static bool add_url_component(struct request *r, const char *encoded, size_t size,
+                              bool plus_is_space)
 {
     char *copy = strndup(encoded, size);
-    struct part part = {0};
+    struct url_component part = {0};
 
     part.text = copy == NULL ? NULL : evhttp_uridecode(copy, plus_is_space, &part.size);
     free(copy);
@@ -69,10 +70,10 @@ static bool add_part(struct request *r, const char *encoded, size_t size, bool p
 }
 
 /* evhttp_parse_query_str() rejects the whole query if a key has no value, as in "?verbose". */
-static bool split_target(struct request *r, const char *at)
+static bool split_path_and_query(struct request *r, const char *at)
 {
     size_t size = strcspn(at, "?");
-    bool is_added = add_part(r, at, size, false);
+    bool is_added = add_url_component(r, at, size, false);
 
     while (is_added && at[size] != '\0') {
         at += size + 1;
@@ -80,8 +81,8 @@ static bool split_target(struct request *r, const char *at)
         const size_t key_size = strcspn(at, "&=");
         const size_t value_at = key_size < size ? key_size + 1 : size;
 
-        is_added =
-            add_part(r, at, key_size, true) && add_part(r, at + value_at, size - value_at, true);
+        is_added = add_url_component(r, at, key_size, true) &&
+                   add_url_component(r, at + value_at, size - value_at, true);
     }
     return is_added;
 }
@@ -89,7 +90,7 @@ static bool split_target(struct request *r, const char *at)
 bool request_has_flag(const struct request *r, const char *key)
 {
     size_t count;
-    const struct part *parts = parts_of(r, &count);
+    const struct url_component *parts = url_components_of(r, &count);
 
     for (size_t i = 1; i < count; i += 2) {
         if (parts[i].size == strlen(key) && strcasecmp(parts[i].text, key) == 0) {
@@ -102,7 +103,7 @@ bool request_has_flag(const struct request *r, const char *key)
 bool request_has_argument(const struct request *r, const char *key, const char *value)
 {
     size_t count;
-    const struct part *parts = parts_of(r, &count);
+    const struct url_component *parts = url_components_of(r, &count);
 
     for (size_t i = 1; i < count; i += 2) {
         if (strcmp(parts[i].text, key) == 0 && strcmp(parts[i + 1].text, value) == 0) {
@@ -115,7 +116,7 @@ bool request_has_argument(const struct request *r, const char *key, const char *
 struct vxc_slice request_argument(const struct request *r, const char *key)
 {
     size_t count;
-    const struct part *parts = parts_of(r, &count);
+    const struct url_component *parts = url_components_of(r, &count);
 
     for (size_t i = 1; i < count; i += 2) {
         if (strcmp(parts[i].text, key) == 0) {
@@ -158,8 +159,8 @@ void request_init(struct request *r, struct evhttp_request *http, struct connect
     if (r->refusal != NULL) {
         return;
     }
-    if (split_target(r, target + strspn(target, " "))) {
-        r->path = parts_of(r, &count)[0].text;
+    if (split_path_and_query(r, target + strspn(target, " "))) {
+        r->path = url_components_of(r, &count)[0].text;
     } else {
         r->refusal = &no_memory;
     }
@@ -168,7 +169,7 @@ void request_init(struct request *r, struct evhttp_request *http, struct connect
 void request_deinit(struct request *r)
 {
     size_t count;
-    const struct part *parts = parts_of(r, &count);
+    const struct url_component *parts = url_components_of(r, &count);
 
     for (size_t i = 0; i < count; i++) {
         free(parts[i].text);
@@ -212,6 +213,6 @@ void reply_send(const struct request *r, unsigned status, struct vxc_slice body,
                       status == STATUS_HEADERS_TOO_LARGE ? "Request Header Fields Too Large" : NULL,
                       NULL);
     if (r->connection != NULL) {
-        connection_await_reply(r->connection, r->http, closes);
+        connection_pause_until_reply_sent(r->connection, r->http, closes);
     }
 }

@@ -7,22 +7,22 @@
 #include <stdio.h>
 #include <string.h>
 
-struct visitor {
-    struct visitor *prev, *next;
+struct eviction_entry {
+    struct eviction_entry *prev, *next;
     void *connection; /* borrowed */
     char host[INET6_ADDRSTRLEN];
     char address[VXC_CONNECTION_ADDRESS_SIZE];
     bool is_authenticated;
 };
 
-static void unlink_visitor(struct visitors *all, struct visitor *v)
+static void unlink_entry(struct eviction_list *all, struct eviction_entry *v)
 {
     *(v->prev == NULL ? &all->oldest : &v->prev->next) = v->next;
     *(v->next == NULL ? &all->newest : &v->next->prev) = v->prev;
     all->count--;
 }
 
-static void append_visitor(struct visitors *all, struct visitor *v)
+static void append_entry(struct eviction_list *all, struct eviction_entry *v)
 {
     v->prev = all->newest;
     *(v->prev == NULL ? &all->oldest : &v->prev->next) = v;
@@ -30,22 +30,22 @@ static void append_visitor(struct visitors *all, struct visitor *v)
     all->count++;
 }
 
-static unsigned count_unauthenticated(const struct visitor *first)
+static unsigned count_unauthenticated(const struct eviction_entry *first)
 {
     unsigned count = 0;
 
-    for (const struct visitor *v = first; v != NULL; v = v->next) {
+    for (const struct eviction_entry *v = first; v != NULL; v = v->next) {
         count += !v->is_authenticated && strcmp(v->host, first->host) == 0;
     }
     return count;
 }
 
-static struct visitor *choose_victim(const struct visitors *all)
+static struct eviction_entry *choose_victim(const struct eviction_list *all)
 {
-    struct visitor *victim = NULL, *oldest_authenticated = NULL;
+    struct eviction_entry *victim = NULL, *oldest_authenticated = NULL;
     unsigned most = 0, authenticated = 0, remaining = all->count;
 
-    for (struct visitor *v = all->oldest; v != NULL; v = v->next, remaining--) {
+    for (struct eviction_entry *v = all->oldest; v != NULL; v = v->next, remaining--) {
         if (v->is_authenticated) {
             oldest_authenticated = authenticated++ == 0 ? v : oldest_authenticated;
         } else if (remaining > most) {
@@ -56,10 +56,10 @@ static struct visitor *choose_victim(const struct visitors *all)
             most = count > most ? count : most;
         }
     }
-    return authenticated > VISITORS_MAX / 2 ? oldest_authenticated : victim;
+    return authenticated > ADMIN_CONNECTIONS_MAX / 2 ? oldest_authenticated : victim;
 }
 
-static void format_peer_address(struct visitor *v, const struct sockaddr *peer)
+static void format_peer_address(struct eviction_entry *v, const struct sockaddr *peer)
 {
     struct sockaddr_in6 v6;
     struct sockaddr_in v4;
@@ -75,38 +75,39 @@ static void format_peer_address(struct visitor *v, const struct sockaddr *peer)
     }
 }
 
-struct visitor *visitors_add(struct visitors *all, void *connection, const struct sockaddr *peer)
+struct eviction_entry *eviction_list_add(struct eviction_list *all, void *connection,
+                                         const struct sockaddr *peer)
 {
-    struct visitor *v = vxc_calloc(1, sizeof *v);
+    struct eviction_entry *v = vxc_calloc(1, sizeof *v);
 
     if (v == NULL) {
         return NULL;
     }
     v->connection = connection;
     format_peer_address(v, peer);
-    append_visitor(all, v);
+    append_entry(all, v);
     return v;
 }
 
-void *visitors_find_victim(const struct visitors *all)
+void *eviction_list_find_victim(const struct eviction_list *all)
 {
-    return all->count > VISITORS_MAX ? choose_victim(all)->connection : NULL;
+    return all->count > ADMIN_CONNECTIONS_MAX ? choose_victim(all)->connection : NULL;
 }
 
-void visitors_remove(struct visitors *all, struct visitor *v)
+void eviction_list_remove(struct eviction_list *all, struct eviction_entry *v)
 {
     if (v != NULL) {
-        unlink_visitor(all, v);
+        unlink_entry(all, v);
         vxc_free(v);
     }
 }
 
-const char *visitor_address(const struct visitor *v)
+const char *eviction_entry_peer_address(const struct eviction_entry *v)
 {
     return v->address;
 }
 
-void visitor_set_authenticated(struct visitor *v)
+void eviction_entry_set_authenticated(struct eviction_entry *v)
 {
     v->is_authenticated = true;
 }

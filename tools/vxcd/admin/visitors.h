@@ -9,23 +9,24 @@
 #include <stdbool.h>
 #include <sys/socket.h>
 
-enum { VISITORS_MAX = 128 }; /* a few scrapers and browsers, each with six connections */
+enum { ADMIN_CONNECTIONS_MAX = 128 }; /* a few scrapers and browsers, each with six connections */
 
-struct visitor;
+struct eviction_entry;
 
-struct visitors {
-    struct visitor *oldest, *newest;
+struct eviction_list {
+    struct eviction_entry *oldest, *newest;
     unsigned count;
 };
 
 /* Registers a new connection. NULL: out of memory. */
-struct visitor *visitors_add(struct visitors *all, void *connection, const struct sockaddr *peer);
+struct eviction_entry *eviction_list_add(struct eviction_list *all, void *connection,
+                                         const struct sockaddr *peer);
 /* The connection to evict if there are too many; otherwise NULL. */
-void *visitors_find_victim(const struct visitors *all);
+void *eviction_list_find_victim(const struct eviction_list *all);
 /* Call when the connection closes. Accepts NULL. */
-void visitors_remove(struct visitors *all, struct visitor *visitor);
+void eviction_list_remove(struct eviction_list *all, struct eviction_entry *visitor);
 
-const char *visitor_address(const struct visitor *visitor); /* "HOST:PORT" */
-void visitor_set_authenticated(struct visitor *visitor);
+const char *eviction_entry_peer_address(const struct eviction_entry *visitor); /* "HOST:PORT" */
+void eviction_entry_set_authenticated(struct eviction_entry *visitor);
 
 #endif

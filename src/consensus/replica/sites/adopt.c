@@ -15,7 +15,8 @@
 
 /* ---- the source ---- */
 
-void vxc_replica_fill_log_message(struct vxc_replica *replica, struct vxc_peer_message *message)
+void vxc_replica_fill_log_copy_message(struct vxc_replica *replica,
+                                       struct vxc_peer_message *message)
 {
     const struct vxc_log *log = replica->options.log;
     struct vxc_engine_message *m = &message->engine;
@@ -29,7 +30,8 @@ void vxc_replica_fill_log_message(struct vxc_replica *replica, struct vxc_peer_m
         m->append.prev_term != 0) {
         m->append.count =
             (uint32_t)vxc_min_u64(vxc_log_last_index(log) - prev, VXC_PEER_ENTRIES_MAX);
-        m->append.count = vxc_replica_collect_entries(replica, m, VXC_FAILOVER_COPY_BYTES, true);
+        m->append.count =
+            vxc_replica_read_entries_to_send(replica, m, VXC_FAILOVER_COPY_BYTES, true);
     }
     m->peer = message->peer;
 }
@@ -41,7 +43,7 @@ static uint64_t committed_index(const struct vxc_replica *replica)
 {
     const uint64_t applied = vxc_replica_applied_or_paused_index(replica);
 
-    return vxc_engine_installing(replica->engine)
+    return vxc_engine_is_installing_snapshot(replica->engine)
                ? applied
                : vxc_max_u64(applied, vxc_engine_commit_index(replica->engine));
 }
@@ -67,8 +69,8 @@ static bool may_truncate(const struct vxc_replica *replica, uint64_t index, uint
 }
 
 /* Checks the entries from position `first` on; NULL if they can be copied. */
-static const char *check_entries(const struct vxc_replica *replica,
-                                 const struct vxc_engine_message *m, uint32_t first)
+static const char *find_reason_not_to_copy(const struct vxc_replica *replica,
+                                           const struct vxc_engine_message *m, uint32_t first)
 {
     const uint64_t index = m->append.prev_index + 1 + first;
     uint64_t term = first == 0 ? m->append.prev_term : m->append.entries[first - 1].term;
@@ -91,8 +93,9 @@ static const char *check_entries(const struct vxc_replica *replica,
         }
         term = entry->term;
     }
-    return vxc_replica_can_store(replica) && !vxc_replica_is_sole_voter(replica) ? NULL
-                                                                                 : REASON_NO_SPACE;
+    return vxc_replica_can_write_log_and_vote(replica) && !vxc_replica_is_sole_voter(replica)
+               ? NULL
+               : REASON_NO_SPACE;
 }
 
 /* The stored term must never be lower than that of the log's last entry. */
@@ -101,8 +104,8 @@ static int raise_term(struct vxc_replica *replica, uint64_t term)
     if (term <= replica->vote.term) {
         return 0;
     }
-    vxc_replica_discard_older_lag(replica, term);
-    replica->failover.adoption.raised_term = term;
+    vxc_replica_discard_lag_of_old_epoch(replica, term);
+    replica->failover.log_copy.raised_term = term;
     return vxc_replica_store_vote(replica, term, 0);
 }
 
@@ -132,7 +135,7 @@ static int store_entries(struct vxc_replica *replica, const struct vxc_engine_me
 
 /* The command that starts an epoch is copied only together with its configuration, which may
  * exclude this node. */
-static void omit_trailing_epoch_command(struct vxc_engine_message *m)
+static void omit_trailing_failover_command(struct vxc_engine_message *m)
 {
     const uint32_t count = m->append.count;
     const uint64_t before = count > 1 ? m->append.entries[count - 2].term : m->append.prev_term;
@@ -141,14 +144,14 @@ static void omit_trailing_epoch_command(struct vxc_engine_message *m)
 }
 
 /* Returns why the copy has failed, or NULL. */
-static const char *adopt_entries(struct vxc_replica *replica, struct vxc_engine_message m)
+static const char *copy_received_entries(struct vxc_replica *replica, struct vxc_engine_message m)
 {
     const struct vxc_log *log = replica->options.log;
-    struct vxc_adoption *a = &replica->failover.adoption;
+    struct vxc_failover_log_copy *a = &replica->failover.log_copy;
     const char *failure;
     uint32_t first = 0;
 
-    omit_trailing_epoch_command(&m);
+    omit_trailing_failover_command(&m);
     while (first < m.append.count &&
            vxc_log_term(log, a->index + 1 + first) == m.append.entries[first].term) {
         first++;
@@ -159,7 +162,7 @@ static const char *adopt_entries(struct vxc_replica *replica, struct vxc_engine_
         a->is_done = m.append.count == 0;
         return a->is_done && a->goal.last_index > a->index + 1 ? REASON_CONFLICT : NULL;
     }
-    failure = check_entries(replica, &m, first);
+    failure = find_reason_not_to_copy(replica, &m, first);
     if (failure != NULL || (replica->failover.flags & VXC_FAILOVER_DRY_RUN) != 0) {
         a->is_done = failure == NULL;
         return failure;
@@ -167,13 +170,13 @@ static const char *adopt_entries(struct vxc_replica *replica, struct vxc_engine_
     return store_entries(replica, &m, first) == 0 ? NULL : REASON_NO_SPACE;
 }
 
-void vxc_replica_on_log_entries(struct vxc_replica *replica, uint64_t id,
-                                const struct vxc_engine_message *m)
+void vxc_replica_on_log_copy_entries(struct vxc_replica *replica, uint64_t id,
+                                     const struct vxc_engine_message *m)
 {
     struct vxc_replica_failover *f = &replica->failover;
-    struct vxc_adoption *a = &f->adoption;
+    struct vxc_failover_log_copy *a = &f->log_copy;
 
-    if (f->phase != VXC_FAILOVER_SURVEY || id != a->source || m->append.prev_index != a->index ||
+    if (f->phase != VXC_FAILOVER_POLLING || id != a->source || m->append.prev_index != a->index ||
         a->is_done || a->failure != NULL) {
         return;
     }
@@ -182,7 +185,7 @@ void vxc_replica_on_log_entries(struct vxc_replica *replica, uint64_t id,
     if (m->append.count == 0) {
         a->failure = "the entries that this node lacks were compacted";
     } else if (m->append.prev_term == vxc_log_term(replica->options.log, a->index)) {
-        a->failure = adopt_entries(replica, *m);
+        a->failure = copy_received_entries(replica, *m);
     } else if (a->index > committed_index(replica)) {
         a->index = committed_index(replica); /* this node's last entries were superseded */
     } else {
@@ -190,13 +193,13 @@ void vxc_replica_on_log_entries(struct vxc_replica *replica, uint64_t id,
     }
 }
 
-void vxc_replica_begin_adoption(struct vxc_replica *replica,
-                                const struct vxc_survey_response *source)
+void vxc_replica_begin_log_copy(struct vxc_replica *replica,
+                                const struct vxc_failover_polled_member *source)
 {
-    struct vxc_adoption *a = &replica->failover.adoption;
-    const struct vxc_peer_survey_result *r = &source->result;
+    struct vxc_failover_log_copy *a = &replica->failover.log_copy;
+    const struct vxc_peer_failover_poll_result *r = &source->result;
 
-    *a = (struct vxc_adoption){
+    *a = (struct vxc_failover_log_copy){
         .source = source->id,
         .goal = *r,
         .index = vxc_min_u64(vxc_log_last_index(replica->options.log), r->last_index - 1),
@@ -206,7 +209,7 @@ void vxc_replica_begin_adoption(struct vxc_replica *replica,
     if (source->id == replica->options.node_id) {
         /* this node is chosen as the source only if it cannot write to its disk */
         a->failure = REASON_NO_SPACE;
-    } else if ((r->flags & VXC_SURVEY_SENDS_LOG) == 0) {
+    } else if ((r->flags & VXC_POLLED_SENDS_LOG) == 0) {
         a->failure = "that member runs an earlier release";
     } else if ((replica->failover.flags & VXC_FAILOVER_DRY_RUN) == 0) {
         vxc_logger_event(replica->options.logger, VXC_LOGGED_FAILOVER_COPIES_LOG,
@@ -215,18 +218,18 @@ void vxc_replica_begin_adoption(struct vxc_replica *replica,
     }
 }
 
-int vxc_replica_continue_adoption(struct vxc_replica *replica, uint64_t now_ms)
+int vxc_replica_continue_log_copy(struct vxc_replica *replica, uint64_t now_ms)
 {
-    struct vxc_adoption *a = &replica->failover.adoption;
+    struct vxc_failover_log_copy *a = &replica->failover.log_copy;
     const uint64_t timeout_ms = replica->options.election_timeout_ms;
-    const struct vxc_peer_survey_result own = {.last_index =
-                                                   vxc_log_last_index(replica->options.log),
-                                               .last_term = vxc_replica_last_term(replica)};
+    const struct vxc_peer_failover_poll_result own = {.last_index =
+                                                          vxc_log_last_index(replica->options.log),
+                                                      .last_term = vxc_replica_last_term(replica)};
 
     if (a->failure != NULL) {
         return VXC_ECONFLICT;
     }
-    if (a->is_done || !vxc_survey_is_more_recent(&a->goal, &own)) {
+    if (a->is_done || !vxc_failover_log_is_more_recent(&a->goal, &own)) {
         return 0;
     }
     if (now_ms - a->progress_ms >= VXC_FAILOVER_COPY_STALL_FACTOR * timeout_ms) {

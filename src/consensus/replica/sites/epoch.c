@@ -9,7 +9,7 @@
 
 #include <inttypes.h>
 
-bool vxc_replica_share_site(const struct vxc_replica *replica, uint64_t a, uint64_t b)
+bool vxc_replica_members_share_site(const struct vxc_replica *replica, uint64_t a, uint64_t b)
 {
     return strcmp(vxc_replica_site(replica, a), vxc_replica_site(replica, b)) == 0;
 }
@@ -21,7 +21,7 @@ bool vxc_replica_has_voter_in_other_site(const struct vxc_replica *replica, uint
     vxc_engine_configuration(replica->engine, &newest);
     for (uint32_t i = 0; i < newest.count; i++) {
         if (newest.members[i].role == VXC_MEMBER_VOTER &&
-            !vxc_replica_share_site(replica, newest.members[i].id, member)) {
+            !vxc_replica_members_share_site(replica, newest.members[i].id, member)) {
             return true;
         }
     }
@@ -34,7 +34,7 @@ uint64_t vxc_replica_last_term(const struct vxc_replica *replica)
 }
 
 /* An epoch's first entry is the failover command, and the second is its configuration. */
-uint64_t vxc_replica_configured_epoch(const struct vxc_replica *replica)
+uint64_t vxc_replica_newest_config_epoch(const struct vxc_replica *replica)
 {
     const uint64_t last = vxc_log_last_index(replica->options.log);
     const uint64_t term = last > 1 ? vxc_log_term(replica->options.log, last - 1) : 0;
@@ -42,17 +42,17 @@ uint64_t vxc_replica_configured_epoch(const struct vxc_replica *replica)
     return vxc_term_epoch(term != 0 ? term : vxc_replica_last_term(replica));
 }
 
-bool vxc_replica_is_between_epochs(const struct vxc_replica *replica)
+bool vxc_replica_awaits_epoch_config(const struct vxc_replica *replica)
 {
-    return vxc_term_epoch(replica->vote.term) > vxc_replica_configured_epoch(replica);
+    return vxc_term_epoch(replica->vote.term) > vxc_replica_newest_config_epoch(replica);
 }
 
 /* Trailing configuration entries prove no election, because a primary's first entry is never
  * one. */
-uint64_t vxc_replica_elected_epoch(const struct vxc_replica *replica)
+uint64_t vxc_replica_newest_epoch_with_primary(const struct vxc_replica *replica)
 {
     const struct vxc_log *log = replica->options.log;
-    const uint64_t configured = vxc_replica_configured_epoch(replica);
+    const uint64_t configured = vxc_replica_newest_config_epoch(replica);
     uint64_t index = vxc_log_last_index(log);
 
     if (configured <= vxc_fsm_epoch(replica->options.fsm) ||
@@ -67,7 +67,7 @@ uint64_t vxc_replica_elected_epoch(const struct vxc_replica *replica)
 
 bool vxc_replica_failover_is_incomplete(const struct vxc_replica *replica)
 {
-    return vxc_term_epoch(replica->vote.term) > vxc_replica_elected_epoch(replica);
+    return vxc_term_epoch(replica->vote.term) > vxc_replica_newest_epoch_with_primary(replica);
 }
 
 uint64_t vxc_replica_epoch(const struct vxc_replica *replica)
@@ -111,10 +111,11 @@ int vxc_replica_truncate(struct vxc_replica *replica, uint64_t index, uint64_t t
 }
 
 /* A compacted entry cannot be compared, and counts as different. */
-static bool contradicts(const struct vxc_replica *replica, uint64_t index, uint64_t term)
+static bool conflicts_with_committed_entry(const struct vxc_replica *replica, uint64_t index,
+                                           uint64_t term)
 {
     /* During an install, the commit index is the snapshot's, whose term is not in the log yet. */
-    const bool is_pending = vxc_engine_installing(replica->engine) &&
+    const bool is_pending = vxc_engine_is_installing_snapshot(replica->engine) &&
                             index == replica->install.index && !VXC_PLANTED(installing_diverges);
     const uint64_t ours =
         is_pending ? replica->install.term : vxc_log_term(replica->options.log, index);
@@ -123,7 +124,8 @@ static bool contradicts(const struct vxc_replica *replica, uint64_t index, uint6
 }
 
 /* Only checks messages from an epoch newer than the state's. */
-static bool diverges(const struct vxc_replica *replica, const struct vxc_engine_message *m)
+static bool primary_lacks_committed_entry(const struct vxc_replica *replica,
+                                          const struct vxc_engine_message *m)
 {
     bool differs;
 
@@ -131,17 +133,19 @@ static bool diverges(const struct vxc_replica *replica, const struct vxc_engine_
         return false;
     }
     if (m->type == VXC_ENGINE_SNAPSHOT) {
-        return contradicts(replica, m->snapshot.index, m->snapshot.term);
+        return conflicts_with_committed_entry(replica, m->snapshot.index, m->snapshot.term);
     }
-    differs = contradicts(replica, m->append.prev_index, m->append.prev_term);
+    differs = conflicts_with_committed_entry(replica, m->append.prev_index, m->append.prev_term);
     for (uint32_t i = 0; !differs && m->append.entries != NULL && i < m->append.count; i++) {
-        differs = contradicts(replica, m->append.prev_index + 1 + i, m->append.entries[i].term);
+        differs = conflicts_with_committed_entry(replica, m->append.prev_index + 1 + i,
+                                                 m->append.entries[i].term);
     }
     return differs;
 }
 
 /* The divergence is not stored: after a crash, the next message reveals it again. */
-static void replace_state(struct vxc_replica *replica, const struct vxc_engine_message *m)
+static void request_snapshot_after_divergence(struct vxc_replica *replica,
+                                              const struct vxc_engine_message *m)
 {
     const struct vxc_log_base wanted = {.index = m->type == VXC_ENGINE_SNAPSHOT
                                                      ? m->snapshot.index
@@ -172,7 +176,7 @@ int vxc_replica_check_epoch(struct vxc_replica *replica, const struct vxc_engine
         /* A voter in another site than the new primary must stop, not follow it: its log may hold
          * the only copies of acknowledged writes. */
         if (vxc_engine_is_voter(replica->engine) &&
-            (!vxc_replica_share_site(replica, replica->options.node_id, m->peer) ||
+            (!vxc_replica_members_share_site(replica, replica->options.node_id, m->peer) ||
              (vxc_replica_is_sole_voter(replica) && !VXC_PLANTED(sole_voter_follows)))) {
             return VXC_EFOREIGN;
         }
@@ -180,11 +184,12 @@ int vxc_replica_check_epoch(struct vxc_replica *replica, const struct vxc_engine
     if (!from_primary) {
         return 0;
     }
-    vxc_replica_discard_older_lag(replica, m->term);
+    vxc_replica_discard_lag_of_old_epoch(replica, m->term);
     replica->failover.has_primary_contact = true;
     replica->failover.primary_contact_ms = vxc_replica_now_ms(replica);
-    if (!replica->diverged && diverges(replica, m) && !VXC_PLANTED(sites_diverged_state_kept)) {
-        replace_state(replica, m);
+    if (!replica->diverged && primary_lacks_committed_entry(replica, m) &&
+        !VXC_PLANTED(sites_diverged_state_kept)) {
+        request_snapshot_after_divergence(replica, m);
     }
     return replica->diverged ? VXC_ECANCELED : 0;
 }

@@ -43,20 +43,20 @@ uint64_t vxc_replica_member_lag_ms(const struct vxc_replica *replica, uint64_t i
 
 /* ---- the primary ---- */
 
-static void respond(struct vxc_replica *replica, struct vxc_replica_peer *peer)
+static void send_lag_result(struct vxc_replica *replica, struct vxc_replica_peer *peer)
 {
     struct vxc_peer_message message = {.type = VXC_PEER_LAG_RESULT, .lag_result = peer->lag_result};
 
     peer->lag_round = 0;
     message.lag_result.held_ms =
         (uint32_t)(vxc_replica_now_ms(replica) - peer->lag_result.received_ms);
-    message.lag_result.retain_index = vxc_replica_retain_index(replica);
+    message.lag_result.retain_index = vxc_replica_oldest_index_members_need(replica);
     advance_bound(&replica->lag.bound, peer->lag_result.received_ms);
     vxc_replica_push_message(replica, peer->id, message);
 }
 
-void vxc_replica_on_lag(struct vxc_replica *replica, struct vxc_replica_peer *peer,
-                        const struct vxc_peer_lag *request)
+void vxc_replica_on_lag_request(struct vxc_replica *replica, struct vxc_replica_peer *peer,
+                                const struct vxc_peer_lag_request *request)
 {
     const uint64_t now_ms = vxc_replica_now_ms(replica);
 
@@ -81,7 +81,7 @@ void vxc_replica_on_lag(struct vxc_replica *replica, struct vxc_replica_peer *pe
         .commit_index = vxc_engine_commit_index(replica->engine),
     };
     if (peer->lag_round == 0 || VXC_PLANTED(sites_lag_without_quorum)) {
-        respond(replica, peer);
+        send_lag_result(replica, peer);
     }
 }
 
@@ -92,7 +92,7 @@ void vxc_replica_respond_to_lag_requests(struct vxc_replica *replica, uint64_t r
 
         if (peer->lag_round != 0 && peer->lag_round <= round &&
             peer->lag_result.term == replica->term) {
-            respond(replica, peer);
+            send_lag_result(replica, peer);
         }
     }
 }
@@ -129,7 +129,7 @@ void vxc_replica_on_lag_result(struct vxc_replica *replica,
 
 /* A lag from an older epoch is invalid: its primary may have responded after the new one had
  * acknowledged writes. */
-void vxc_replica_discard_older_lag(struct vxc_replica *replica, uint64_t term)
+void vxc_replica_discard_lag_of_old_epoch(struct vxc_replica *replica, uint64_t term)
 {
     if (vxc_term_epoch(term) > vxc_term_epoch(replica->lag.term) &&
         !VXC_PLANTED(lag_across_epochs)) {
@@ -139,7 +139,8 @@ void vxc_replica_discard_older_lag(struct vxc_replica *replica, uint64_t term)
 }
 
 /* Indexes of different epochs are not comparable. */
-static bool is_applied(const struct vxc_replica *replica, const struct vxc_peer_lag_result *result)
+static bool is_result_commit_index_applied(const struct vxc_replica *replica,
+                                           const struct vxc_peer_lag_result *result)
 {
     return result->commit_index <= replica->applied_index &&
            vxc_term_epoch(result->term) == vxc_fsm_epoch(replica->options.fsm);
@@ -150,7 +151,7 @@ static void consume_applied_results(struct vxc_replica *replica)
     struct vxc_replica_lag *lag = &replica->lag;
     uint32_t done = 0;
 
-    while (done < lag->count && is_applied(replica, &lag->results[done])) {
+    while (done < lag->count && is_result_commit_index_applied(replica, &lag->results[done])) {
         advance_bound(&lag->bound, lag->results[done].asked_ms);
         lag->confirmed_ms = lag->results[done++].received_ms;
     }
@@ -178,7 +179,7 @@ uint64_t vxc_replica_measure_lag(struct vxc_replica *replica, uint64_t now_ms)
     }
     if (now_ms >= lag->due_ms) {
         const bool is_remote =
-            !vxc_replica_share_site(replica, replica->options.node_id, replica->leader);
+            !vxc_replica_members_share_site(replica, replica->options.node_id, replica->leader);
 
         lag->due_ms = now_ms + (is_remote ? VXC_LAG_INTERVAL_MS : replica->options.heartbeat_ms);
         vxc_replica_push_message(

@@ -10,7 +10,8 @@
 
 /* The time since this node last received a message from a primary, or from a voter outside the
  * coordinator's site. */
-static uint64_t silent_ms(const struct vxc_replica *replica, uint64_t coordinator)
+static uint64_t ms_since_active_site_contact(const struct vxc_replica *replica,
+                                             uint64_t coordinator)
 {
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
     const uint32_t count = vxc_replica_members(replica, members);
@@ -24,7 +25,7 @@ static uint64_t silent_ms(const struct vxc_replica *replica, uint64_t coordinato
     }
     for (uint32_t i = 0; i < count; i++) {
         if (members[i].role == VXC_MEMBER_VOTER &&
-            !vxc_replica_share_site(replica, members[i].id, coordinator)) {
+            !vxc_replica_members_share_site(replica, members[i].id, coordinator)) {
             least = members[i].id == replica->options.node_id
                         ? 0
                         : vxc_min_u64(least, members[i].since_contact_ms);
@@ -40,14 +41,14 @@ uint32_t vxc_replica_site_members(const struct vxc_replica *replica, uint64_t of
 
     vxc_engine_configuration(replica->engine, &newest);
     for (uint32_t i = 0; i < newest.count; i++) {
-        if (vxc_replica_share_site(replica, newest.members[i].id, of)) {
+        if (vxc_replica_members_share_site(replica, newest.members[i].id, of)) {
             ids[count++] = (uint32_t)newest.members[i].id;
         }
     }
     return count;
 }
 
-bool vxc_replica_can_store(const struct vxc_replica *replica)
+bool vxc_replica_can_write_log_and_vote(const struct vxc_replica *replica)
 {
     return !replica->disk.hangs && !vxc_replica_log_is_blocked(replica) &&
            vxc_replica_now_ms(replica) >= replica->vote_retry_ms;
@@ -61,7 +62,8 @@ static bool sync_log(struct vxc_log *log)
 
 /* Among concurrent coordinators, the lowest id wins. This only lets the others fail before they
  * change anything; safety comes from the stored votes. */
-static void reserve_for_coordinator(struct vxc_replica *replica, uint64_t coordinator, bool dry_run)
+static void record_preferred_coordinator(struct vxc_replica *replica, uint64_t coordinator,
+                                         bool dry_run)
 {
     struct vxc_replica_failover *f = &replica->failover;
     const uint64_t now_ms = vxc_replica_now_ms(replica);
@@ -77,11 +79,12 @@ static void reserve_for_coordinator(struct vxc_replica *replica, uint64_t coordi
 
 /* Stores a vote in a term of the new epoch. From then on the log accepts no entries of the previous
  * epoch, so the last index that this node reports is final. */
-static void store_promise(struct vxc_replica *replica, uint64_t coordinator, uint64_t term)
+static void store_vote_for_new_epoch(struct vxc_replica *replica, uint64_t coordinator,
+                                     uint64_t term)
 {
     const uint64_t ours = replica->vote.term;
 
-    if (term <= ours || !vxc_replica_can_store(replica) ||
+    if (term <= ours || !vxc_replica_can_write_log_and_vote(replica) ||
         (vxc_replica_is_sole_voter(replica) && !VXC_PLANTED(sole_voter_promise)) ||
         (vxc_term_epoch(term) == vxc_term_epoch(ours) && !vxc_terms_share_epoch(term, ours)) ||
         !sync_log(replica->options.log)) {
@@ -101,49 +104,49 @@ static void store_promise(struct vxc_replica *replica, uint64_t coordinator, uin
     vxc_replica_update_role(replica);
 }
 
-struct vxc_peer_survey_result vxc_replica_on_survey(struct vxc_replica *replica,
-                                                    uint64_t coordinator,
-                                                    const struct vxc_peer_survey *survey)
+struct vxc_peer_failover_poll_result
+vxc_replica_on_failover_poll(struct vxc_replica *replica, uint64_t coordinator,
+                             const struct vxc_peer_failover_poll *survey)
 {
     uint32_t ids[VXC_CONFIGURATION_MEMBERS_MAX];
-    struct vxc_peer_survey_result result = {.attempt = survey->attempt,
-                                            .flags = VXC_SURVEY_SENDS_LOG};
+    struct vxc_peer_failover_poll_result result = {.attempt = survey->attempt,
+                                                   .flags = VXC_POLLED_SENDS_LOG};
 
-    (void)vxc_replica_scan_sites(replica, UINT64_MAX); /* scans to the end */
-    reserve_for_coordinator(replica, coordinator, survey->dry_run);
-    store_promise(replica, coordinator, survey->promise_term);
+    (void)vxc_replica_scan_log_for_sites(replica, UINT64_MAX); /* scans to the end */
+    record_preferred_coordinator(replica, coordinator, survey->dry_run);
+    store_vote_for_new_epoch(replica, coordinator, survey->promise_term);
     result.term = replica->vote.term;
     result.coordinator = replica->failover.reserved_for;
     result.last_index = vxc_log_last_index(replica->options.log);
     result.last_term = vxc_replica_last_term(replica);
     result.lag_ms = vxc_replica_lag_ms(replica);
-    result.silent_ms = silent_ms(replica, coordinator);
+    result.silent_ms = ms_since_active_site_contact(replica, coordinator);
     result.site_members = vxc_replica_site_members(replica, coordinator, ids);
     if (result.term == survey->promise_term && replica->vote.voted_for == coordinator) {
-        result.flags |= VXC_SURVEY_PROMISED;
+        result.flags |= VXC_POLLED_PROMISED;
     }
-    if (!vxc_replica_can_store(replica) ||
+    if (!vxc_replica_can_write_log_and_vote(replica) ||
         (vxc_replica_is_sole_voter(replica) && !VXC_PLANTED(sole_voter_counted))) {
-        result.flags |= VXC_SURVEY_CANNOT_STORE;
+        result.flags |= VXC_POLLED_CANNOT_STORE;
     }
-    if (vxc_replica_configured_epoch(replica) == vxc_term_epoch(result.last_term)) {
-        result.flags |= VXC_SURVEY_CONFIGURED;
+    if (vxc_replica_newest_config_epoch(replica) == vxc_term_epoch(result.last_term)) {
+        result.flags |= VXC_POLLED_CONFIGURED;
     }
     if (vxc_replica_has_voter_in_other_site(replica, coordinator)) {
-        result.flags |= VXC_SURVEY_OTHER_VOTERS;
+        result.flags |= VXC_POLLED_OTHER_VOTERS;
     }
     return result;
 }
 
-bool vxc_replica_failover_removes(const struct vxc_replica *replica, uint64_t id)
+bool vxc_replica_failover_removes_member(const struct vxc_replica *replica, uint64_t id)
 {
     struct vxc_configuration newest;
 
     vxc_engine_configuration(replica->engine, &newest);
     for (uint32_t i = 0; i < newest.count; i++) {
         if (newest.members[i].role == VXC_MEMBER_VOTER &&
-            vxc_replica_share_site(replica, newest.members[i].id, id)) {
-            return !vxc_replica_share_site(replica, id, replica->options.node_id);
+            vxc_replica_members_share_site(replica, newest.members[i].id, id)) {
+            return !vxc_replica_members_share_site(replica, id, replica->options.node_id);
         }
     }
     return false;
@@ -159,23 +162,24 @@ bool vxc_failover_has_voter(const struct vxc_peer_failover *request, uint64_t id
     return false;
 }
 
-void vxc_replica_plan_epoch(const struct vxc_replica *replica,
-                            const struct vxc_peer_failover *request, struct vxc_failover *failover,
-                            struct vxc_configuration *next)
+void vxc_replica_plan_failover_entries(const struct vxc_replica *replica,
+                                       const struct vxc_peer_failover *request,
+                                       struct vxc_failover *failover,
+                                       struct vxc_configuration *next)
 {
     const uint64_t self = replica->options.node_id;
     struct vxc_configuration newest;
 
     *failover = (struct vxc_failover){
         .unix_ms = request->unix_ms, .lag_ms = request->lag_ms, .silent_ms = request->silent_ms};
-    vxc_site_copy(failover->site, vxc_slice_of_string(vxc_replica_site(replica, self)));
+    vxc_site_name_copy(failover->site, vxc_slice_of_string(vxc_replica_site(replica, self)));
     vxc_engine_configuration(replica->engine, &newest);
     next->count = 0;
     for (uint32_t i = 0; i < newest.count; i++) {
         const uint64_t id = newest.members[i].id;
         const bool votes = vxc_failover_has_voter(request, id);
 
-        if (!votes && vxc_replica_failover_removes(replica, id)) {
+        if (!votes && vxc_replica_failover_removes_member(replica, id)) {
             failover->removed[failover->removed_count++] = (uint32_t)id;
             continue;
         }
@@ -216,8 +220,9 @@ static int append_command(struct vxc_replica *replica, const struct vxc_failover
 }
 
 /* The command precedes the configuration, so whichever voter is elected has it. */
-static int append_epoch(struct vxc_replica *replica, const struct vxc_failover *failover,
-                        const struct vxc_configuration *next)
+static int append_first_entries_of_epoch(struct vxc_replica *replica,
+                                         const struct vxc_failover *failover,
+                                         const struct vxc_configuration *next)
 {
     struct vxc_buffer payload = {0};
     int rv = vxc_configuration_encode(next, &payload);
@@ -240,24 +245,24 @@ void vxc_replica_on_failover(struct vxc_replica *replica, uint64_t coordinator,
     int rv;
 
     if (replica->vote.term != request->term || replica->vote.voted_for != coordinator ||
-        !vxc_replica_can_store(replica) ||
+        !vxc_replica_can_write_log_and_vote(replica) ||
         (vxc_replica_last_term(replica) == request->term &&
          vxc_log_type(log, last_index) == VXC_LOG_CHANGE)) {
         return;
     }
-    (void)vxc_replica_scan_sites(replica, UINT64_MAX); /* scans to the end */
-    vxc_replica_plan_epoch(replica, request, &failover, &next);
+    (void)vxc_replica_scan_log_for_sites(replica, UINT64_MAX); /* scans to the end */
+    vxc_replica_plan_failover_entries(replica, request, &failover, &next);
     if (failover.voters == 0) {
         return;
     }
-    rv = append_epoch(replica, &failover, &next);
+    rv = append_first_entries_of_epoch(replica, &failover, &next);
     if (rv != 0) {
         /* Entries already appended are written when there is space, and the coordinator repeats its
          * request for the rest. */
         if (VXC_PLANTED(failover_full_disk)) {
             (void)vxc_log_truncate(log, last_index + 1, NULL);
         }
-        vxc_replica_back_off(replica, vxc_is_resource_error(rv) ? rv : VXC_ENOSPC);
+        vxc_replica_suspend_appends(replica, vxc_is_resource_error(rv) ? rv : VXC_ENOSPC);
     }
     vxc_replica_restart_engine(replica);
     if (rv == 0) {

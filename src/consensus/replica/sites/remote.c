@@ -25,10 +25,10 @@ static bool is_in_other_site(const struct vxc_replica *replica, uint64_t id)
 
 void vxc_replica_update_remote_standbys(struct vxc_replica *replica, uint64_t now_ms)
 {
-    struct vxc_replica_remote *r = &replica->remote;
+    struct vxc_replica_remote_standbys *r = &replica->remote;
     const uint64_t configuration_index =
-        vxc_max_u64(vxc_engine_committed_configuration(replica->engine),
-                    vxc_engine_pending_configuration(replica->engine));
+        vxc_max_u64(vxc_engine_committed_config_index(replica->engine),
+                    vxc_engine_pending_config_index(replica->engine));
     struct vxc_configuration newest;
 
     if (now_ms < r->refresh_ms && configuration_index == r->configuration_index) {
@@ -76,10 +76,11 @@ static uint64_t batch_due_ms(const struct vxc_replica *replica, const struct vxc
                : 0;
 }
 
-bool vxc_replica_peer_awaits_batch(const struct vxc_replica *replica, struct vxc_replica_peer *peer)
+bool vxc_replica_is_batching_for_peer(const struct vxc_replica *replica,
+                                      struct vxc_replica_peer *peer)
 {
     if (batch_due_ms(replica, peer) > vxc_replica_now_ms(replica) &&
-        vxc_outbox_can_wait(&peer->outbox)) {
+        vxc_outbox_can_delay_for_batching(&peer->outbox)) {
         return true;
     }
     peer->drained_ms = 0; /* the whole outbox is sent in this batch */
@@ -100,7 +101,7 @@ uint64_t vxc_replica_batch_wait_ms(const struct vxc_replica *replica, uint64_t n
     return wait_ms;
 }
 
-uint64_t vxc_replica_releasable_index(struct vxc_replica *replica)
+uint64_t vxc_replica_last_evictable_log_index(struct vxc_replica *replica)
 {
     const struct vxc_log *log = replica->options.log;
     uint64_t index = replica->applied_index;
@@ -115,7 +116,7 @@ uint64_t vxc_replica_releasable_index(struct vxc_replica *replica)
         const struct vxc_peer_message *first =
             peer == NULL ? NULL : vxc_outbox_first(&peer->outbox);
 
-        if (first != NULL && vxc_outbox_is_range(first) &&
+        if (first != NULL && vxc_outbox_is_unfilled_append(first) &&
             vxc_log_bytes_after(log, first->engine.append.prev_index) <= VXC_REMOTE_NEAR_BYTES) {
             index = vxc_min_u64(index, first->engine.append.prev_index);
         }
@@ -128,9 +129,9 @@ uint64_t vxc_replica_releasable_index(struct vxc_replica *replica)
 /* libraft resends unacknowledged entries with every heartbeat while it searches for the end of the
  * peer's log, which would fill a slow link. Omitting them is safe: if they were lost, the peer
  * rejects the next append, and they are sent again. */
-void vxc_replica_shorten_append(const struct vxc_replica *replica,
-                                const struct vxc_replica_peer *peer,
-                                struct vxc_engine_message *append)
+void vxc_replica_omit_redundant_entries(const struct vxc_replica *replica,
+                                        const struct vxc_replica_peer *peer,
+                                        struct vxc_engine_message *append)
 {
     const uint64_t prev = append->append.prev_index;
     const uint64_t last_sent = peer->flow.term == append->term ? peer->flow.last_index : 0;
@@ -138,7 +139,7 @@ void vxc_replica_shorten_append(const struct vxc_replica *replica,
     if (vxc_replica_is_remote_standby(replica, peer->id)) {
         /* The commit index may have advanced while the append waited for its batch. */
         append->append.commit_index =
-            vxc_replica_announced_commit(replica, vxc_engine_commit_index(replica->engine));
+            vxc_replica_commit_index_to_send(replica, vxc_engine_commit_index(replica->engine));
         if (vxc_replica_peer_shortage(peer, vxc_replica_now_ms(replica)) > VXC_SHORTAGE_HEADROOM ||
             prev > vxc_max_u64(last_sent, vxc_engine_match_index(replica->engine, peer->id))) {
             append->append.count = 0;

@@ -6,7 +6,8 @@
 
 #include "base/planted.h"
 
-static bool is_unapplied(const struct vxc_replica *replica, const struct vxc_logged_site *site)
+static bool is_unapplied(const struct vxc_replica *replica,
+                         const struct vxc_unapplied_member_site *site)
 {
     return site->index > replica->applied_index && !VXC_PLANTED(failover_unapplied_sites) &&
            vxc_log_term(replica->options.log, site->index) == site->term;
@@ -14,7 +15,7 @@ static bool is_unapplied(const struct vxc_replica *replica, const struct vxc_log
 
 const char *vxc_replica_site(const struct vxc_replica *replica, uint64_t id)
 {
-    const struct vxc_replica_sites *sites = &replica->sites;
+    const struct vxc_replica_unapplied_sites *sites = &replica->sites;
 
     for (uint32_t i = 0; i < sites->count; i++) {
         if (sites->logged[i].id == id && is_unapplied(replica, &sites->logged[i])) {
@@ -30,8 +31,9 @@ bool vxc_replica_has_sites(const struct vxc_replica *replica)
 }
 
 /* If the table is full, the oldest site is replaced. */
-static void note_site(struct vxc_replica_sites *sites, const struct vxc_log_entry *entry,
-                      const struct vxc_command *command)
+static void record_unapplied_site(struct vxc_replica_unapplied_sites *sites,
+                                  const struct vxc_log_entry *entry,
+                                  const struct vxc_command *command)
 {
     const uint64_t id = (uint64_t)command->a;
     uint32_t oldest = 0;
@@ -43,8 +45,8 @@ static void note_site(struct vxc_replica_sites *sites, const struct vxc_log_entr
     at = at == VXC_REPLICA_PEERS_MAX ? oldest : at;
     sites->count += at == sites->count;
     sites->logged[at] =
-        (struct vxc_logged_site){.id = id, .index = entry->index, .term = entry->term};
-    vxc_site_copy(sites->logged[at].name, command->name);
+        (struct vxc_unapplied_member_site){.id = id, .index = entry->index, .term = entry->term};
+    vxc_site_name_copy(sites->logged[at].name, command->name);
 }
 
 /* Returns the entry's size. An unreadable entry is skipped here, and stops the node when it is
@@ -65,16 +67,16 @@ static uint64_t scan_entry(struct vxc_replica *replica, uint64_t index)
     for (uint32_t i = 0; i < head.count && vxc_entry_next(&rest, &bytes) == 0; i++) {
         if (vxc_command_decode(bytes, &command) == 0 && command.op == VXC_OP_SITE_SET &&
             vxc_site_name_is_valid(command.name)) {
-            note_site(&replica->sites, &entry, &command);
+            record_unapplied_site(&replica->sites, &entry, &command);
         }
     }
     return entry.payload.size;
 }
 
-bool vxc_replica_scan_sites(struct vxc_replica *replica, uint64_t bytes_max)
+bool vxc_replica_scan_log_for_sites(struct vxc_replica *replica, uint64_t bytes_max)
 {
     const struct vxc_log *log = replica->options.log;
-    struct vxc_replica_sites *sites = &replica->sites;
+    struct vxc_replica_unapplied_sites *sites = &replica->sites;
     uint64_t bytes = 0;
 
     if (sites->index <= replica->applied_index || vxc_log_term(log, sites->index) != sites->term) {

@@ -13,15 +13,15 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-struct plan {
+struct switchover_plan {
     uint32_t members; /* members of the target site */
     uint32_t healthy; /* reachable members of the target site */
     uint32_t steps;
     uint64_t promote, demote, transferee; /* member ids; 0 = none */
 };
 
-int vxc_replica_find_site(const struct vxc_replica *replica, const char *site,
-                          struct vxc_error *err)
+int vxc_replica_check_site_exists(const struct vxc_replica *replica, const char *site,
+                                  struct vxc_error *err)
 {
     char names[VXC_CONFIGURATION_MEMBERS_MAX * (VXC_SITE_TEXT_SIZE + 2)] = "";
     struct vxc_configuration newest;
@@ -35,7 +35,8 @@ int vxc_replica_find_site(const struct vxc_replica *replica, const char *site,
         if (strcmp(name, site) == 0) {
             return 0;
         }
-        while (!vxc_replica_share_site(replica, newest.members[first].id, newest.members[i].id)) {
+        while (!vxc_replica_members_share_site(replica, newest.members[first].id,
+                                               newest.members[i].id)) {
             first++;
         }
         if (first == i) {
@@ -47,15 +48,15 @@ int vxc_replica_find_site(const struct vxc_replica *replica, const char *site,
                          names);
 }
 
-static int check_standby(const struct vxc_replica *replica, uint64_t id, const char *site,
-                         struct vxc_error *err)
+static int check_standby_is_promotable(const struct vxc_replica *replica, uint64_t id,
+                                       const char *site, struct vxc_error *err)
 {
     const uint64_t lag_ms = vxc_replica_member_lag_ms(replica, id);
     const uint64_t match_index = vxc_engine_match_index(replica->engine, id);
     const uint64_t behind = vxc_engine_last_index(replica->engine) - match_index;
     uint32_t round_trip_ms;
 
-    if (!vxc_replica_passes_roll_call(replica, id)) {
+    if (!vxc_replica_member_is_confirmed_up(replica, id)) {
         return vxc_error_set(err, VXC_ELIMIT,
                              "member %" PRIu64 " of site %s is unreachable: start it or remove it",
                              id, site);
@@ -83,11 +84,11 @@ static int check_standby(const struct vxc_replica *replica, uint64_t id, const c
     return 0;
 }
 
-static int plan_member(const struct vxc_replica *replica, uint64_t id, bool is_voter,
-                       const char *site, struct plan *plan, struct vxc_error *err)
+static int add_member_to_plan(const struct vxc_replica *replica, uint64_t id, bool is_voter,
+                              const char *site, struct switchover_plan *plan, struct vxc_error *err)
 {
     const bool is_self = id == replica->options.node_id;
-    const bool is_up = is_self || vxc_replica_passes_roll_call(replica, id);
+    const bool is_up = is_self || vxc_replica_member_is_confirmed_up(replica, id);
 
     if (strcmp(vxc_fsm_member_site(replica->options.fsm, id), site) != 0) {
         plan->steps += is_self ? 2 - VXC_PLANTED(sites_old_primary_keeps_vote) : is_voter;
@@ -102,7 +103,7 @@ static int plan_member(const struct vxc_replica *replica, uint64_t id, bool is_v
     if (!is_voter) {
         plan->steps++;
         plan->promote = plan->promote != 0 ? plan->promote : id;
-        return check_standby(replica, id, site, err);
+        return check_standby_is_promotable(replica, id, site, err);
     }
     if (is_up &&
         (plan->transferee == 0 || vxc_engine_match_index(replica->engine, id) >
@@ -112,16 +113,16 @@ static int plan_member(const struct vxc_replica *replica, uint64_t id, bool is_v
     return 0;
 }
 
-static int plan_steps(const struct vxc_replica *replica, const char *site, struct plan *plan,
-                      struct vxc_error *err)
+static int plan_steps(const struct vxc_replica *replica, const char *site,
+                      struct switchover_plan *plan, struct vxc_error *err)
 {
     struct vxc_configuration newest;
-    int rv = vxc_replica_find_site(replica, site, err);
+    int rv = vxc_replica_check_site_exists(replica, site, err);
 
     vxc_engine_configuration(replica->engine, &newest);
     for (uint32_t i = 0; rv == 0 && i < newest.count; i++) {
-        rv = plan_member(replica, newest.members[i].id, newest.members[i].role == VXC_MEMBER_VOTER,
-                         site, plan, err);
+        rv = add_member_to_plan(replica, newest.members[i].id,
+                                newest.members[i].role == VXC_MEMBER_VOTER, site, plan, err);
     }
     if (rv != 0 || plan->steps == 0 || plan->healthy > plan->members / 2) {
         return rv;
@@ -135,15 +136,15 @@ static int plan_steps(const struct vxc_replica *replica, const char *site, struc
 int vxc_replica_check_switchover(const struct vxc_replica *replica, const char *site,
                                  struct vxc_error *err)
 {
-    return plan_steps(replica, site, &(struct plan){0}, err);
+    return plan_steps(replica, site, &(struct switchover_plan){0}, err);
 }
 
 int vxc_replica_switchover(struct vxc_replica *replica, const char *site,
                            struct vxc_proposal *proposal, struct vxc_switchover_step *step,
                            struct vxc_error *err)
 {
-    struct plan plan = {0};
-    int rv = vxc_replica_check_change_allowed(replica, err);
+    struct switchover_plan plan = {0};
+    int rv = vxc_replica_check_can_change_members(replica, err);
 
     *step = (struct vxc_switchover_step){0};
     rv = rv != 0 ? rv : plan_steps(replica, site, &plan, err);
@@ -169,17 +170,19 @@ static uint64_t remote_transfer_target(const struct vxc_replica *replica)
 {
     const uint64_t transferee = vxc_engine_transferee(replica->engine);
 
-    return transferee == 0 || vxc_replica_share_site(replica, transferee, replica->options.node_id)
+    return transferee == 0 ||
+                   vxc_replica_members_share_site(replica, transferee, replica->options.node_id)
                ? 0
                : transferee;
 }
 
-bool vxc_replica_prepares_remote_transfer(const struct vxc_replica *replica)
+bool vxc_replica_is_preparing_site_transfer(const struct vxc_replica *replica)
 {
-    return remote_transfer_target(replica) != 0 && !vxc_engine_has_handed_over(replica->engine);
+    return remote_transfer_target(replica) != 0 &&
+           !vxc_engine_has_sent_timeout_now(replica->engine);
 }
 
 uint64_t vxc_replica_remote_transferee(const struct vxc_replica *replica)
 {
-    return vxc_engine_has_handed_over(replica->engine) ? remote_transfer_target(replica) : 0;
+    return vxc_engine_has_sent_timeout_now(replica->engine) ? remote_transfer_target(replica) : 0;
 }

@@ -21,7 +21,7 @@ static json_t *object(size_t size, const char *format, ...) __attribute__((forma
 
 static json_t *object(size_t size, const char *format, ...)
 {
-    const struct vxc_log_head head = {
+    const struct vxc_log_line_header head = {
         .time = "2030-01-31T14:05:06.123Z", .level = "warn", .event = "peer refused", .node_id = 3};
     json_error_t error;
     json_t *read;

@@ -12,23 +12,23 @@ enum { LAST = 1000, LIMIT = 100 };
 static void a_gap_up_to_the_limit_counts_in_full(void **state)
 {
     (void)state;
-    assert_int_equal(vxc_loop_gap_pause(LAST, LAST + LIMIT, LIMIT), 0);
-    assert_int_equal(vxc_loop_gap_step(LAST, LAST + LIMIT - 1, LIMIT), LIMIT - 1);
+    assert_int_equal(vxc_loop_gap_if_over_limit(LAST, LAST + LIMIT, LIMIT), 0);
+    assert_int_equal(vxc_loop_gap_capped(LAST, LAST + LIMIT - 1, LIMIT), LIMIT - 1);
 }
 
 static void a_longer_gap_is_a_pause_and_counts_as_the_limit(void **state)
 {
     (void)state;
-    assert_int_equal(vxc_loop_gap_pause(LAST, LAST + LIMIT + 1, LIMIT), LIMIT + 1);
-    assert_int_equal(vxc_loop_gap_step(LAST, LAST + 50 * LIMIT, LIMIT), LIMIT);
+    assert_int_equal(vxc_loop_gap_if_over_limit(LAST, LAST + LIMIT + 1, LIMIT), LIMIT + 1);
+    assert_int_equal(vxc_loop_gap_capped(LAST, LAST + 50 * LIMIT, LIMIT), LIMIT);
 }
 
 /* The cached time of the event loop can be older than a direct reading. */
 static void an_earlier_reading_is_no_gap(void **state)
 {
     (void)state;
-    assert_int_equal(vxc_loop_gap_pause(LAST, LAST - 1, LIMIT), 0);
-    assert_int_equal(vxc_loop_gap_step(LAST, LAST - 1, LIMIT), 0);
+    assert_int_equal(vxc_loop_gap_if_over_limit(LAST, LAST - 1, LIMIT), 0);
+    assert_int_equal(vxc_loop_gap_capped(LAST, LAST - 1, LIMIT), 0);
 }
 
 int main(void)

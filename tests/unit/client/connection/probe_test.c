@@ -55,7 +55,7 @@ static void close_nodes(const struct nodes *nodes)
     }
 }
 
-static struct vxc_client *client_of(const struct nodes *nodes, enum vxc_layout layout)
+static struct vxc_client *client_of(const struct nodes *nodes, enum vxc_site_layout layout)
 {
     struct vxc_client_options options = vxc_client_options();
     struct vxc_client *client;
@@ -76,7 +76,7 @@ static void await_timeout(struct vxc_client *client)
     }
 }
 
-static bool starts_scouts(enum vxc_layout layout, enum node first_node)
+static bool starts_scouts(enum vxc_site_layout layout, enum node first_node)
 {
     struct nodes nodes;
 

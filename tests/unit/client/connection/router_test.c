@@ -30,7 +30,7 @@ static void learn(struct vxc_router *r, const char *const *texts)
     for (; texts[count] != NULL; count++) {
         addresses[count] = vxc_slice_of_string(texts[count]);
     }
-    vxc_router_learn(r, addresses, count);
+    vxc_router_replace_learned_endpoints(r, addresses, count);
 }
 
 static void all_endpoints_are_tried_without_delay_before_backing_off(void **state)
@@ -39,13 +39,13 @@ static void all_endpoints_are_tried_without_delay_before_backing_off(void **stat
 
     (void)state;
     assert_string_equal(port(&r), "1");
-    vxc_router_failed(&r, 1000, false);
+    vxc_router_on_attempt_failed(&r, 1000, false);
     assert_string_equal(port(&r), "2");
     assert_true(vxc_router_due_ms(&r) <= 1000);
-    vxc_router_failed(&r, 1001, false);
+    vxc_router_on_attempt_failed(&r, 1001, false);
     assert_string_equal(port(&r), "3");
     assert_true(vxc_router_due_ms(&r) <= 1001);
-    vxc_router_failed(&r, 1002, false);
+    vxc_router_on_attempt_failed(&r, 1002, false);
     assert_true(vxc_router_due_ms(&r) >= 1010); /* a pause at last … */
     assert_true(vxc_router_due_ms(&r) <= 1022); /* … and a short one */
     for (size_t i = 0; i < 3; i++) {
@@ -59,9 +59,9 @@ static void a_single_endpoint_is_retried_with_growing_backoff(void **state)
     uint64_t now_ms = 1000, longest_ms = 0;
 
     (void)state;
-    assert_false(vxc_router_has_others(&r));
+    assert_false(vxc_router_has_other_endpoints(&r));
     for (int i = 0; i < 40; i++) {
-        vxc_router_failed(&r, now_ms, i % 2 == 0);
+        vxc_router_on_attempt_failed(&r, now_ms, i % 2 == 0);
         const uint64_t delay_ms = vxc_router_due_ms(&r) - now_ms;
         assert_true(delay_ms >= VXC_CLIENT_RECONNECT_MS_MIN / 2);
         assert_true(delay_ms <= VXC_CLIENT_RECONNECT_MS_MAX);
@@ -70,9 +70,9 @@ static void a_single_endpoint_is_retried_with_growing_backoff(void **state)
         now_ms += delay_ms;
     }
     assert_true(longest_ms > VXC_CLIENT_RECONNECT_MS_MAX / 2);
-    vxc_router_found(&r);
+    vxc_router_on_node_usable(&r);
     assert_int_equal(vxc_router_due_ms(&r), 0);
-    vxc_router_failed(&r, now_ms, false);
+    vxc_router_on_attempt_failed(&r, now_ms, false);
     assert_true(vxc_router_due_ms(&r) <= now_ms + VXC_CLIENT_RECONNECT_MS_MIN);
 }
 
@@ -81,15 +81,15 @@ static void a_redirect_is_followed_immediately_even_to_an_unknown_address(void *
     struct vxc_router r = make("h:1,h:2,h:3");
 
     (void)state;
-    vxc_router_refused(&r, 1000, "h:3");
+    vxc_router_on_not_primary(&r, 1000, "h:3");
     assert_string_equal(port(&r), "3");
     assert_true(vxc_router_due_ms(&r) <= 1000);
-    vxc_router_refused(&r, 1001, "[::1]:9");
+    vxc_router_on_not_primary(&r, 1001, "[::1]:9");
     assert_string_equal(vxc_router_endpoint(&r)->host, "::1");
     assert_int_equal(r.count, 4);
-    vxc_router_failed(&r, 1002, false); /* back to the list */
+    vxc_router_on_attempt_failed(&r, 1002, false); /* back to the list */
     assert_string_equal(port(&r), "2");
-    vxc_router_refused(&r, 1003, "what is this");
+    vxc_router_on_not_primary(&r, 1003, "what is this");
     assert_int_equal(r.count, 4);
 }
 
@@ -98,11 +98,11 @@ static void a_redirect_to_an_endpoint_that_just_failed_is_delayed(void **state)
     struct vxc_router r = make("h:1,h:2,h:3");
 
     (void)state;
-    vxc_router_failed(&r, 1000, false); /* the primary was killed … */
+    vxc_router_on_attempt_failed(&r, 1000, false); /* the primary was killed … */
     assert_string_equal(port(&r), "2");
-    vxc_router_refused(&r, 1001, "h:1"); /* … and the backups do not know yet */
+    vxc_router_on_not_primary(&r, 1001, "h:1"); /* … and the backups do not know yet */
     assert_string_equal(port(&r), "3");
-    vxc_router_refused(&r, 1002, "h:1");
+    vxc_router_on_not_primary(&r, 1002, "h:1");
     assert_true(vxc_router_due_ms(&r) > 1002);
 }
 
@@ -118,7 +118,7 @@ static void a_redirect_cycle_neither_spins_nor_starves_other_endpoints(void **st
         const int at = atoi(port(&r));
         now_ms = vxc_router_due_ms(&r) > now_ms ? vxc_router_due_ms(&r) : now_ms;
         visits[at]++;
-        vxc_router_refused(&r, now_ms, names[at]);
+        vxc_router_on_not_primary(&r, now_ms, names[at]);
     }
     for (int i = 1; i <= 3; i++) {
         assert_true(visits[i] >= 5);   /* the third one gets its turn … */
@@ -133,21 +133,21 @@ static void polling_slows_down_while_the_cluster_has_no_primary(void **state)
 
     (void)state;
     while (now_ms < 1000 + VXC_CLIENT_SEARCH_EAGER_MS) {
-        vxc_router_refused(&r, now_ms, "");
+        vxc_router_on_not_primary(&r, now_ms, "");
         assert_true(vxc_router_due_ms(&r) >= now_ms + VXC_CLIENT_SEARCH_MS_MIN);
         assert_true(vxc_router_due_ms(&r) <= now_ms + VXC_CLIENT_SEARCH_MS_MAX);
         now_ms = vxc_router_due_ms(&r);
     }
     for (int i = 0; i < 20; i++) {
-        vxc_router_refused(&r, now_ms, "");
+        vxc_router_on_not_primary(&r, now_ms, "");
         const uint64_t delay_ms = vxc_router_due_ms(&r) - now_ms;
         assert_true(delay_ms <= VXC_CLIENT_SEARCH_SLOWDOWN_FACTOR * VXC_CLIENT_SEARCH_MS_MAX);
         longest_ms = delay_ms > longest_ms ? delay_ms : longest_ms;
         now_ms += delay_ms;
     }
     assert_true(longest_ms > VXC_CLIENT_SEARCH_MS_MAX);
-    vxc_router_found(&r);
-    vxc_router_refused(&r, now_ms, "");
+    vxc_router_on_node_usable(&r);
+    vxc_router_on_not_primary(&r, now_ms, "");
     assert_true(vxc_router_due_ms(&r) <= now_ms + VXC_CLIENT_SEARCH_MS_MAX);
 }
 
@@ -159,7 +159,7 @@ static void the_connect_timeout_is_short_only_with_alternative_endpoints(void **
     assert_int_equal(vxc_router_connect_timeout_ms(&alone, true), VXC_CLIENT_CONNECT_MS_MAX);
     assert_int_equal(vxc_router_connect_timeout_ms(&r, true), VXC_CLIENT_CONNECT_MS);
     for (int i = 0; i < 20; i++) { /* a place that is far away gets its time in the end */
-        vxc_router_failed(&r, 1000, true);
+        vxc_router_on_attempt_failed(&r, 1000, true);
         assert_true(vxc_router_connect_timeout_ms(&r, true) <= VXC_CLIENT_CONNECT_MS_MAX);
     }
     assert_int_equal(vxc_router_connect_timeout_ms(&r, true), VXC_CLIENT_CONNECT_MS_MAX);
@@ -175,11 +175,11 @@ static void the_addresses_of_one_host_count_as_alternatives_and_rotate(void **st
     assert_int_equal(vxc_router_hello_timeout_ms(&alone, false), VXC_CLIENT_HELLO_MS);
     assert_true(vxc_router_hello_timeout_ms(&alone, true) > VXC_CLIENT_SILENCE_MS_MAX);
     assert_int_equal(vxc_router_first_address(&alone, 3), 0);
-    vxc_router_failed(&alone, 1000, false);
+    vxc_router_on_attempt_failed(&alone, 1000, false);
     assert_int_equal(vxc_router_first_address(&alone, 3), 1);
-    vxc_router_refused(&alone, 2000, "");
+    vxc_router_on_not_primary(&alone, 2000, "");
     assert_int_equal(vxc_router_first_address(&alone, 3), 2);
-    vxc_router_found(&alone); /* it stays with the one that serves */
+    vxc_router_on_node_usable(&alone); /* it stays with the one that serves */
     assert_int_equal(vxc_router_first_address(&alone, 3), 2);
 }
 
@@ -200,16 +200,16 @@ static void a_client_is_barred_only_if_every_endpoint_last_rejected_it(void **st
     (void)state;
     for (int i = 0; i < 3; i++) { /* again and again, while the other one was not asked */
         vxc_router_begin_attempt(&r);
-        assert_false(vxc_router_note_rejection(&r));
+        assert_false(vxc_router_note_config_rejected(&r));
     }
-    vxc_router_failed(&r, 1000, false);
+    vxc_router_on_attempt_failed(&r, 1000, false);
     vxc_router_begin_attempt(&r);
-    assert_true(vxc_router_note_rejection(&r));
-    vxc_router_failed(&r, 1001, false);
+    assert_true(vxc_router_note_config_rejected(&r));
+    vxc_router_on_attempt_failed(&r, 1001, false);
     vxc_router_begin_attempt(&r);
-    vxc_router_failed(&r, 1020, false); /* that one has ended, and may be started anew */
+    vxc_router_on_attempt_failed(&r, 1020, false); /* that one has ended, and may be started anew */
     vxc_router_begin_attempt(&r);
-    assert_false(vxc_router_note_rejection(&r));
+    assert_false(vxc_router_note_config_rejected(&r));
 }
 
 static void an_unresponsive_endpoint_is_tried_after_responsive_ones(void **state)
@@ -217,10 +217,10 @@ static void an_unresponsive_endpoint_is_tried_after_responsive_ones(void **state
     struct vxc_router r = make("h:1,h:2");
 
     (void)state;
-    vxc_router_failed(&r, 1000, true);
+    vxc_router_on_attempt_failed(&r, 1000, true);
     for (uint64_t now_ms = 1000; now_ms < 1400; now_ms = vxc_router_due_ms(&r)) {
         assert_string_equal(port(&r), "2");
-        vxc_router_refused(&r, now_ms, "h:1");
+        vxc_router_on_not_primary(&r, now_ms, "h:1");
     }
 }
 
@@ -233,13 +233,13 @@ static void member_list_updates_keep_the_current_endpoint(void **state)
     (void)state;
     learn(&r, three);
     assert_int_equal(r.count, 3);
-    assert_true(vxc_router_has_others(&r));
-    vxc_router_refused(&r, 1000, "h:3");
+    assert_true(vxc_router_has_other_endpoints(&r));
+    vxc_router_on_not_primary(&r, 1000, "h:3");
     assert_string_equal(port(&r), "3");
     learn(&r, other); /* 2 and 3 were removed, but there is a connection to 3 */
     assert_int_equal(r.count, 3);
     assert_string_equal(port(&r), "3");
-    vxc_router_failed(&r, 1001, false);
+    vxc_router_on_attempt_failed(&r, 1001, false);
     assert_string_not_equal(port(&r), "3");
     learn(&r, other);
     assert_int_equal(r.count, 2);
@@ -258,7 +258,7 @@ static void the_number_of_learned_members_is_limited(void **state)
     }
     learn(&r, list);
     assert_int_equal(r.count, 2 + VXC_CLIENT_LEARNED_MAX);
-    vxc_router_refused(&r, 1000, "i:1");
+    vxc_router_on_not_primary(&r, 1000, "i:1");
     assert_int_equal(r.count, 2 + VXC_CLIENT_LEARNED_MAX);
     assert_string_equal(port(&r), "2"); /* no room for it: on in the list */
 }
@@ -272,7 +272,7 @@ static void a_fixed_router_uses_only_the_configured_endpoints(void **state)
     assert_int_equal(vxc_router_init(&r, "h:1,h:2", true, 7, NULL), 0);
     learn(&r, members);
     assert_int_equal(r.count, 2);
-    vxc_router_refused(&r, 1000, "h:3");
+    vxc_router_on_not_primary(&r, 1000, "h:3");
     assert_string_equal(port(&r), "2");
     assert_int_equal(vxc_router_init(&r, "h", true, 7, NULL), VXC_EADDRESS);
 }
@@ -283,25 +283,26 @@ static void only_a_configured_endpoint_can_change_the_cluster_id(void **state)
     struct vxc_router r = make("h:1");
 
     (void)state;
-    assert_int_equal(vxc_router_verify(&r, none, NULL), 0);
-    vxc_router_refused(&r, 1000, "h:2");
-    assert_int_equal(vxc_router_verify(&r, first, NULL), VXC_EFOREIGN); /* nothing to compare */
-    vxc_router_failed(&r, 2000, false);
-    assert_int_equal(vxc_router_verify(&r, first, NULL), 0);
-    vxc_router_refused(&r, 4000, "h:2");
+    assert_int_equal(vxc_router_verify_cluster_id(&r, none, NULL), 0);
+    vxc_router_on_not_primary(&r, 1000, "h:2");
+    assert_int_equal(vxc_router_verify_cluster_id(&r, first, NULL),
+                     VXC_EFOREIGN); /* nothing to compare */
+    vxc_router_on_attempt_failed(&r, 2000, false);
+    assert_int_equal(vxc_router_verify_cluster_id(&r, first, NULL), 0);
+    vxc_router_on_not_primary(&r, 4000, "h:2");
     assert_string_equal(port(&r), "2");
-    assert_int_equal(vxc_router_verify(&r, first, NULL), 0);
-    assert_int_equal(vxc_router_verify(&r, second, NULL), VXC_EFOREIGN);
-    assert_int_equal(vxc_router_verify(&r, none, NULL), VXC_EFOREIGN);
+    assert_int_equal(vxc_router_verify_cluster_id(&r, first, NULL), 0);
+    assert_int_equal(vxc_router_verify_cluster_id(&r, second, NULL), VXC_EFOREIGN);
+    assert_int_equal(vxc_router_verify_cluster_id(&r, none, NULL), VXC_EFOREIGN);
 
-    vxc_router_failed(&r, 5000, false);
-    assert_int_equal(vxc_router_verify(&r, none, NULL), 0);
-    assert_true(vxc_router_has_others(&r));
-    assert_int_equal(vxc_router_verify(&r, second, NULL), 0);
-    assert_false(vxc_router_has_others(&r));
-    vxc_router_refused(&r, 6000, "h:3"); /* a follower of the new cluster */
-    assert_int_equal(vxc_router_verify(&r, first, NULL), VXC_EFOREIGN);
-    assert_int_equal(vxc_router_verify(&r, second, NULL), 0);
+    vxc_router_on_attempt_failed(&r, 5000, false);
+    assert_int_equal(vxc_router_verify_cluster_id(&r, none, NULL), 0);
+    assert_true(vxc_router_has_other_endpoints(&r));
+    assert_int_equal(vxc_router_verify_cluster_id(&r, second, NULL), 0);
+    assert_false(vxc_router_has_other_endpoints(&r));
+    vxc_router_on_not_primary(&r, 6000, "h:3"); /* a follower of the new cluster */
+    assert_int_equal(vxc_router_verify_cluster_id(&r, first, NULL), VXC_EFOREIGN);
+    assert_int_equal(vxc_router_verify_cluster_id(&r, second, NULL), 0);
 }
 
 static void a_primary_is_unreachable_only_while_a_follower_names_it(void **state)
@@ -310,14 +311,14 @@ static void a_primary_is_unreachable_only_while_a_follower_names_it(void **state
     char text[VXC_ERROR_TEXT_MAX];
 
     (void)state;
-    vxc_router_refused(&r, 1000, "h:2");
+    vxc_router_on_not_primary(&r, 1000, "h:2");
     vxc_redirect_describe(&r.redirect, text, sizeof text);
     assert_string_equal(text, "");
     vxc_router_note_failure(&r, VXC_ECLOSED, "no route");
     vxc_router_on_disconnect(&r, 2000, VXC_ECLOSED, "");
     vxc_redirect_describe(&r.redirect, text, sizeof text);
     assert_non_null(strstr(text, "the primary at h:2 is unreachable (no route), but h:1"));
-    vxc_router_refused(&r, 2001, "");
+    vxc_router_on_not_primary(&r, 2001, "");
     vxc_redirect_describe(&r.redirect, text, sizeof text);
     assert_string_equal(text, "");
 }
@@ -338,17 +339,17 @@ static void a_load_balancer_is_retried_between_unreachable_members(void **state)
         while (now_ms < end_ms) {
             const uint64_t left_ms = now_ms;
 
-            vxc_router_refused(&r, now_ms, "");
-            while (vxc_router_is_learned(&r)) {
+            vxc_router_on_not_primary(&r, now_ms, "");
+            while (vxc_router_endpoint_is_learned(&r)) {
                 tried |= 1u << (port(&r)[0] - '1');
                 now_ms += vxc_router_connect_timeout_ms(&r, true);
-                vxc_router_failed(&r, now_ms, true);
+                vxc_router_on_attempt_failed(&r, now_ms, true);
             }
             now_ms = vxc_max_u64(now_ms, vxc_router_due_ms(&r));
             assert_in_range(now_ms - left_ms, 0, 2 * VXC_CLIENT_CONNECT_MS);
         }
         assert_int_equal(tried, 0x1ff);
-        vxc_router_found(&r);
+        vxc_router_on_node_usable(&r);
     }
 }
 
@@ -357,11 +358,11 @@ static void an_unanswered_handshake_is_not_kept_at_a_load_balancer(void **state)
     struct vxc_router r = make("h:1");
 
     (void)state;
-    vxc_router_refused(&r, 1000, "");
-    assert_true(vxc_router_may_pool(&r, "", 4000, 6000));
-    assert_false(vxc_router_may_pool(&r, NULL, 4000, 6000));
+    vxc_router_on_not_primary(&r, 1000, "");
+    assert_true(vxc_router_may_pool_connection(&r, "", 4000, 6000));
+    assert_false(vxc_router_may_pool_connection(&r, NULL, 4000, 6000));
     learn(&r, (const char *[]){"h:1", "h:2", NULL});
-    assert_true(vxc_router_may_pool(&r, NULL, 4000, 6000));
+    assert_true(vxc_router_may_pool_connection(&r, NULL, 4000, 6000));
 }
 
 int main(void)

@@ -47,11 +47,11 @@ static void a_pending_write_makes_the_client_leave_a_follower_after_hello(void *
     assert_int_equal(peer_submit(&p, VXC_CALL_MAP_PUT, UINT64_MAX, &put), 0);
     assert_int_equal(peer_hello_of(&p, 2, false, "10.0.0.1:7401"), VXC_ENOTPRIMARY);
     assert_string_equal(vxc_core_primary_address(p.core), "10.0.0.1:7401");
-    assert_true(vxc_core_is_searching(p.core));
+    assert_true(vxc_core_is_searching_for_primary(p.core));
     vxc_core_on_disconnected(p.core, "not the primary");
     assert_int_equal(p.notices_count, 0); /* a step of the search is no news */
     assert_int_equal(peer_hello_of(&p, 1, true, ""), 0);
-    assert_false(vxc_core_is_searching(p.core));
+    assert_false(vxc_core_is_searching_for_primary(p.core));
     assert_true(peer_next(&p, &frame, &m));
     assert_int_equal(frame.kind, VXC_KIND_MAP_PUT);
     assert_int_equal(peer_value(&p, frame.request_id, NULL), 0);
@@ -577,7 +577,7 @@ static void step(struct cluster *c)
     } else if (vxc_router_due_ms(&c->router) <= c->peer.now_ms) {
         const bool primary = here(c) == c->primary;
         if (!c->up[here(c)]) {
-            vxc_router_failed(&c->router, c->peer.now_ms, false);
+            vxc_router_on_attempt_failed(&c->router, c->peer.now_ms, false);
             return;
         }
         const int rc = peer_hello_of(&c->peer, (uint64_t)here(c) + 1, primary,

@@ -51,8 +51,8 @@ static void with_a_pending_write_only_a_denial_by_the_primary_is_final(void **st
     p.now_ms += 100 * VXC_CLIENT_FOLLOWER_LAG_MS;
     assert_int_equal(refuse_hello(false), VXC_ENOTPRIMARY);
     assert_int_equal(refuse_hello(true), VXC_EDENIED);
-    assert_false(vxc_core_is_searching(p.core));
-    vxc_core_deny(p.core, REASON, p.now_ms);
+    assert_false(vxc_core_is_searching_for_primary(p.core));
+    vxc_core_fail_all_as_denied(p.core, REASON, p.now_ms);
     assert_int_equal(put.code, VXC_EDENIED);
     assert_string_equal(put.message, REASON);
 }
@@ -97,14 +97,14 @@ static void a_denial_leaves_a_sent_acquire_unknown_and_cancels_it_on_resume(void
     peer_take(&p, SIZE_MAX);
     vxc_core_on_disconnected(p.core, "");
     assert_int_equal(peer_submit(&p, VXC_CALL_MAP_PUT, UINT64_MAX, &unsent), 0);
-    assert_true(vxc_core_has_callers(p.core));
-    vxc_core_deny(p.core, REASON, p.now_ms);
+    assert_true(vxc_core_has_application_requests(p.core));
+    vxc_core_fail_all_as_denied(p.core, REASON, p.now_ms);
     assert_int_equal(acquire.code, VXC_EUNKNOWN);
     assert_int_equal(get.code, VXC_EDENIED);
     assert_int_equal(unsent.code, VXC_EDENIED);
-    assert_false(vxc_core_has_callers(p.core));
+    assert_false(vxc_core_has_application_requests(p.core));
 
-    vxc_core_deny(p.core, REASON, p.now_ms);
+    vxc_core_fail_all_as_denied(p.core, REASON, p.now_ms);
     resume_session(&p, NULL);
     assert_true(peer_next(&p, &frame, &m));
     assert_int_equal(frame.kind, VXC_KIND_LOCK_CANCEL);
@@ -129,12 +129,12 @@ static void a_denied_resume_keeps_the_session_for_one_timeout(void **state)
         resume_session(&p, NULL);
         assert_int_equal(refuse_resume(VXC_EDENIED), VXC_EDENIED);
         vxc_core_on_disconnected(p.core, REASON);
-        vxc_core_deny(p.core, REASON, p.now_ms);
+        vxc_core_fail_all_as_denied(p.core, REASON, p.now_ms);
         p.now_ms += vxc_core_lease_ms(p.core) - 1;
-        vxc_core_deny(p.core, REASON, p.now_ms);
+        vxc_core_fail_all_as_denied(p.core, REASON, p.now_ms);
         assert_int_equal(vxc_core_session(p.core, NULL), 42);
     }
-    vxc_core_deny(p.core, REASON, p.now_ms + 1);
+    vxc_core_fail_all_as_denied(p.core, REASON, p.now_ms + 1);
     assert_int_equal(peer_notices(&p, VXC_NOTICE_SESSION_EXPIRED), 1);
     assert_non_null(strstr(vxc_core_lost_reason(p.core), REASON));
 }

@@ -31,23 +31,23 @@ static void held_callbacks_run_later_in_their_order(void **state)
     assert_int_equal(peer_submit(&p, VXC_CALL_MAP_GET, UINT64_MAX, &get), 0);
     assert_true(peer_next(&p, &frame, &m));
     p.notices_count = 0;
-    vxc_core_hold_callbacks(p.core, true);
-    assert_false(vxc_core_has_held_callbacks(p.core));
+    vxc_core_defer_callbacks(p.core, true);
+    assert_false(vxc_core_has_deferred_callbacks(p.core));
     assert_int_equal(peer_value(&p, frame.request_id, "answer"), 0);
     tell_put(&p, 5, "event", 5);
     assert_int_equal(get.count, 0);
     assert_int_equal(p.notices_count, 0);
     assert_int_equal(vxc_core_pending(p.core), 1); /* whoever waits for it is not done */
-    vxc_core_hold_callbacks(p.core, false);
-    assert_true(vxc_core_has_held_callbacks(p.core));
-    vxc_core_run_held_callbacks(p.core);
+    vxc_core_defer_callbacks(p.core, false);
+    assert_true(vxc_core_has_deferred_callbacks(p.core));
+    vxc_core_run_deferred_callbacks(p.core);
     assert_int_equal(get.count, 1);
     assert_string_equal(get.value, "answer");
     assert_int_equal(p.notices_count, 1);
     assert_int_equal(p.last_notice.type, VXC_NOTICE_PUT);
     assert_int_equal(p.last_notice.index, 5);
     assert_int_equal(vxc_core_pending(p.core), 0);
-    assert_false(vxc_core_has_held_callbacks(p.core));
+    assert_false(vxc_core_has_deferred_callbacks(p.core));
     peer_deinit(&p);
 }
 
@@ -64,7 +64,7 @@ static void held_events_over_the_size_limit_are_replaced_by_a_resync(void **stat
     peer_init(&p);
     open_session(&p, &done);
     p.notices_count = 0;
-    vxc_core_hold_callbacks(p.core, true);
+    vxc_core_defer_callbacks(p.core, true);
     for (size_t i = 0; i < count; i++) {
         if (i == 3) { /* of the connection, the last word counts */
             vxc_core_on_disconnected(p.core, "cable");
@@ -73,8 +73,8 @@ static void held_events_over_the_size_limit_are_replaced_by_a_resync(void **stat
         }
         tell_put(&p, i + 1, value, SIZE);
     }
-    vxc_core_hold_callbacks(p.core, false);
-    vxc_core_run_held_callbacks(p.core);
+    vxc_core_defer_callbacks(p.core, false);
+    vxc_core_run_deferred_callbacks(p.core);
     assert_int_equal(p.notices[0], VXC_NOTICE_RESYNC);
     assert_int_equal(p.notices[1], VXC_NOTICE_CONNECTED);
     assert_int_equal(peer_notices(&p, VXC_NOTICE_DISCONNECTED), 0);
@@ -97,9 +97,9 @@ static void freeing_the_client_runs_held_callbacks(void **state)
     peer_hello(&p);
     assert_int_equal(peer_submit(&p, VXC_CALL_MAP_GET, UINT64_MAX, &get), 0);
     assert_true(peer_next(&p, &frame, &m));
-    vxc_core_hold_callbacks(p.core, true);
+    vxc_core_defer_callbacks(p.core, true);
     assert_int_equal(peer_value(&p, frame.request_id, NULL), 0);
-    vxc_core_hold_callbacks(p.core, false);
+    vxc_core_defer_callbacks(p.core, false);
     peer_deinit(&p);
     assert_int_equal(get.count, 1);
     assert_int_equal(get.code, 0);

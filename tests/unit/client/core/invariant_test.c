@@ -6,7 +6,7 @@
 
 static struct peer peer;
 static struct vxc_core *core;
-static struct pending *waiter, *first, *second;
+static struct pending_request *waiter, *first, *second;
 
 /* A session with a queued acquire and two writes in flight. */
 static int set_up(void **state)

@@ -85,15 +85,15 @@ static void settle(struct run *r, int rv)
     struct vxc_message m;
 
     if (rv != 0) {
-        if (vxc_core_may_park(core, rv)) {
+        if (vxc_core_may_keep_abandoned_open(core, rv)) {
             r->parked++;
-        } else if (vxc_core_must_park(core)) {
+        } else if (vxc_core_close_may_start_grace(core)) {
             vxc_core_on_closed(core, r->peer.now_ms);
         }
         vxc_core_on_disconnected(core, "scripted");
         r->request_count = 0;
     }
-    r->parked = vxc_core_needs_parked(core) ? r->parked : 0;
+    r->parked = vxc_core_needs_abandoned_open(core) ? r->parked : 0;
     while (peer_next(&r->peer, &r->requests[r->request_count].frame, &m)) {
         const struct vxc_slice label = m.kind == VXC_KIND_MAP_PUT        ? m.map_put.key
                                        : m.kind == VXC_KIND_MAP_GET      ? m.map_get.key
@@ -243,7 +243,7 @@ static bool submit(struct run *r, const char *label, const char *what, const cha
 
     assert_true(r->call_count < CALLS_MAX);
     (void)snprintf(call->label, sizeof call->label, "%s", label);
-    call->sequence = vxc_core_sequence(r->peer.core);
+    call->sequence = vxc_core_next_sequence(r->peer.core);
     request.name = request.key = request.value = vxc_text(label);
     if (is(what, "close")) {
         return vxc_core_close_session(r->peer.core, r->peer.now_ms, deadline_ms, &call->outcome,

@@ -24,7 +24,7 @@ struct node {
 
 static void on_members(void *data, const struct vxc_slice *addresses, size_t count)
 {
-    vxc_router_learn(&((struct fixture *)data)->router, addresses, count);
+    vxc_router_replace_learned_endpoints(&((struct fixture *)data)->router, addresses, count);
 }
 
 static int setup(void **state)
@@ -195,7 +195,7 @@ static void a_lower_epoch_gets_no_request_and_its_redirect_is_ignored(void **sta
     assert_non_null(strstr(f->outcomes[0].message, "no usable node in epoch 2"));
     assert_int_equal(greet(f, (struct node){3, NULL, CLUSTER}), 0);
     assert_int_equal(vxc_router_epoch(&f->router), 3);
-    assert_false(vxc_router_is_outdated(&f->router, NULL));
+    assert_false(vxc_router_last_node_has_old_epoch(&f->router, NULL));
 }
 
 static void epochs_are_compared_within_a_cluster(void **state)
@@ -214,7 +214,7 @@ static void epochs_are_compared_within_a_cluster(void **state)
 static void the_least_recently_seen_cluster_is_forgotten(void **state)
 {
     static const uint8_t first[16] = {1}, second[16] = {2};
-    struct vxc_epochs epochs = {0};
+    struct vxc_cluster_epoch_table epochs = {0};
 
     (void)state;
     for (uint8_t i = 2; i < 2 + VXC_CLIENT_CLUSTERS_MAX; i++) {
@@ -333,7 +333,7 @@ static void a_site_name_implies_multiple_sites_until_the_members_are_known(void 
 {
     const struct {
         const char *site;
-        enum vxc_layout before, after;
+        enum vxc_site_layout before, after;
     } cases[] = {{"", VXC_LAYOUT_UNKNOWN, VXC_LAYOUT_UNKNOWN},
                  {"default", VXC_LAYOUT_UNKNOWN, VXC_LAYOUT_UNKNOWN},
                  {"b", VXC_LAYOUT_UNKNOWN, VXC_LAYOUT_SITES},
@@ -358,7 +358,7 @@ static void the_search_for_a_new_primary_starts_in_the_same_site(void **state)
     assert_int_equal(greet(f, (struct node){1, NULL, CLUSTER}), 0);
     push_members(f);
     assert_int_equal(f->router.layout, VXC_LAYOUT_SITES);
-    vxc_router_found(&f->router);
+    vxc_router_on_node_usable(&f->router);
     leave(f, VXC_ECLOSED);
 
     struct vxc_router named = f->router;
@@ -445,7 +445,7 @@ static void stale_reads_return_to_the_first_endpoint(void **state)
     assert_at(f, "a:1");
     assert_int_equal(greet(f, (struct node){1, "a:2", CLUSTER}), 0);
     assert_int_equal(peer_value(&f->peer, expect(f, VXC_KIND_MAP_GET), "v"), 0);
-    assert_false(vxc_core_is_searching(f->peer.core));
+    assert_false(vxc_core_is_searching_for_primary(f->peer.core));
     f->peer.now_ms += VXC_CLIENT_RETURN_MS;
     submit_stale(f);
     (void)expect(f, VXC_KIND_MAP_GET);

@@ -63,15 +63,15 @@ static int destroy(void **state)
 
 static void ask(uint64_t id)
 {
-    const struct vxc_enrollment enrollment = {.replica = cluster.worlds[id].replica,
-                                              .fsm = cluster.worlds[id].fsm,
-                                              .node_id = id,
-                                              .expect = expect,
-                                              .silence_ms = SILENCE_MS,
-                                              .address_of = address_of};
+    const struct vxc_enrollment_context enrollment = {.replica = cluster.worlds[id].replica,
+                                                      .fsm = cluster.worlds[id].fsm,
+                                                      .node_id = id,
+                                                      .expect = expect,
+                                                      .silence_ms = SILENCE_MS,
+                                                      .address_of = address_of};
 
     response = (struct vxc_discovery_response){0};
-    vxc_enroll(&enrollment, &request, &response);
+    vxc_enroll_discovered_node(&enrollment, &request, &response);
 }
 
 /* Enough requests for a row, the addition and the admission. */

@@ -17,7 +17,7 @@ static const uint8_t cluster_b[VXC_CLUSTER_ID_SIZE] = {0x0b};
 #define CLUSTER_A "0a0000000000000008000000000000af"
 
 static struct vxc_formation nodes[NODES_MAX];
-static struct vxc_discovery_answer answers[NODES_MAX + 1];
+static struct vxc_discovery_query_result answers[NODES_MAX + 1];
 static size_t answer_count;
 
 /* Incarnations fall while addresses rise, so that the two orders differ. */
@@ -37,11 +37,11 @@ static void set_text(char *field, const char *text)
     (void)snprintf(field, VXC_ADDRESS_TEXT_MAX, "%s", text);
 }
 
-static struct vxc_discovery_answer *add_answer(const char *address)
+static struct vxc_discovery_query_result *add_answer(const char *address)
 {
-    struct vxc_discovery_answer *answer = &answers[answer_count++];
+    struct vxc_discovery_query_result *answer = &answers[answer_count++];
 
-    *answer = (struct vxc_discovery_answer){0};
+    *answer = (struct vxc_discovery_query_result){0};
     (void)snprintf(answer->address, sizeof answer->address, "%s", address);
     return answer;
 }
@@ -50,7 +50,7 @@ static struct vxc_discovery_response *add_candidate(size_t node)
 {
     struct vxc_discovery_response *response = &add_answer(nodes[node].address)->response;
 
-    vxc_formation_respond(&nodes[node], response);
+    vxc_formation_fill_response(&nodes[node], response);
     return response;
 }
 
@@ -98,7 +98,7 @@ static bool asks_to_join(size_t node, const uint8_t *cluster_id)
 {
     struct vxc_discovery_request request;
 
-    vxc_formation_request(&nodes[node], &request);
+    vxc_formation_fill_request(&nodes[node], &request);
     assert_int_equal(request.incarnation, nodes[node].record.incarnation);
     assert_string_equal(request.address, nodes[node].address);
     return request.has_cluster_id &&
@@ -126,7 +126,7 @@ static void founders_get_ids_in_the_order_of_their_addresses(void **state)
             assert_int_equal(nodes[i].record.node_id, i + 1);
             assert_memory_equal(nodes[i].record.cluster_id, nodes[0].record.cluster_id,
                                 VXC_CLUSTER_ID_SIZE);
-            assert_string_equal(vxc_cluster_spec_address(&nodes[0].record.addresses, i + 1),
+            assert_string_equal(vxc_cluster_address_list_find(&nodes[0].record.addresses, i + 1),
                                 nodes[i].address);
         }
     }
@@ -510,7 +510,7 @@ static void round_trip(const struct vxc_formation_record *record, struct vxc_buf
     assert_memory_equal(decoded.promised.list, record->promised.list, sizeof decoded.promised.list);
     assert_int_equal(decoded.addresses.count, record->addresses.count);
     for (uint32_t i = 0; i < record->addresses.count; i++) {
-        assert_string_equal(vxc_cluster_spec_address(&decoded.addresses, i + 1),
+        assert_string_equal(vxc_cluster_address_list_find(&decoded.addresses, i + 1),
                             record->addresses.members[i].address);
     }
 }

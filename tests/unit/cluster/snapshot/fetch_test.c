@@ -46,14 +46,16 @@ struct fixture {
 static atomic_bool disk_blocks;
 static bool streams; /* the peer does */
 
-__typeof__(vxc_disk_trickle) __real_vxc_disk_trickle, __wrap_vxc_disk_trickle;
+__typeof__(vxc_disk_trickle_writeback) __real_vxc_disk_trickle_writeback,
+    __wrap_vxc_disk_trickle_writeback;
 
-int __wrap_vxc_disk_trickle(struct vxc_disk_trickle *trickle, int fd, uint64_t size)
+int __wrap_vxc_disk_trickle_writeback(struct vxc_disk_writeback_progress *trickle, int fd,
+                                      uint64_t size)
 {
     while (disk_blocks) {
         (void)poll(NULL, 0, 1);
     }
-    return __real_vxc_disk_trickle(trickle, fd, size);
+    return __real_vxc_disk_trickle_writeback(trickle, fd, size);
 }
 
 static uint64_t monotonic_ns(void *data)
@@ -112,7 +114,7 @@ static void fill_state(struct driver *d, int mebibytes)
             value[k] = (uint8_t)random_below(&d->random, 256);
         }
         vxc_row_key_begin(&key);
-        vxc_row_key_u64(&key, (uint64_t)i + 1);
+        vxc_row_key_append_u64(&key, (uint64_t)i + 1);
         both_put(d, VXC_DB_COUNTERS, vxc_row_key_slice(&key), vxc_slice(value, sizeof value));
         d->index++;
         if (i % 512 == 511) {
@@ -422,11 +424,11 @@ static void a_hung_verification_reports_no_progress_and_can_be_canceled(void **s
         answer(&f, &m);
     }
     assert_int_equal(read(ends[0], &byte, 1), 1);
-    before = vxc_fetch_activity(f.fetch);
+    before = vxc_fetch_progress_counter(f.fetch);
     pass_time(&f, 100);
-    soon = vxc_fetch_activity(f.fetch);
+    soon = vxc_fetch_progress_counter(f.fetch);
     pass_time(&f, VXC_SITE_SNAPSHOT_STALL_MS);
-    assert_true(before < soon && soon == vxc_fetch_activity(f.fetch));
+    assert_true(before < soon && soon == vxc_fetch_progress_counter(f.fetch));
     vxc_fetch_end(f.fetch);
     hang_fd = -1;
     assert_int_equal(close(ends[1]), 0);

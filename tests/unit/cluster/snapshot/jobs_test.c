@@ -43,8 +43,8 @@ static void init(struct fixture *f)
     (void)snprintf(path, sizeof path, "%s/images", f->place.root);
     options.logger = &f->place.node->logger;
     assert_int_equal(vxc_snapshot_jobs_create(&options, &f->snapshots, &f->err), 0);
-    vxc_snapshot_jobs_attach(f->snapshots, f->place.node->replica, f->place.node->fsm,
-                             f->place.node->store);
+    vxc_snapshot_jobs_set_state(f->snapshots, f->place.node->replica, f->place.node->fsm,
+                                f->place.node->store);
 }
 
 static void deinit(struct fixture *f)
@@ -138,7 +138,7 @@ static void a_slow_reader_delays_the_next_snapshot_but_is_not_evicted(void **sta
     assert_int_equal(make(&f, 0), VXC_EBUSY); /* one per owner */
     assert_int_equal(make(&f, 1), 0);
     assert_int_equal(read_start(&f, 0), 0);
-    vxc_snapshot_jobs_forget(f.snapshots, &f.ids[0]);
+    vxc_snapshot_jobs_drop_for_owner(f.snapshots, &f.ids[0]);
     assert_int_equal(read_start(&f, 0), VXC_ENOTFOUND);
     assert_int_equal(read_start(&f, 1), 0);
     deinit(&f);
@@ -189,7 +189,7 @@ static void a_stream_stays_within_its_buffer_and_uses_no_file(void **state)
         if (vxc_snapshot_jobs_read(f.snapshots, &f.ids[0], f.ids[0], at, VXC_MIB, &out, &f.err) ==
             0) {
             at += out.size;
-            vxc_snapshot_jobs_release(f.snapshots, &f.ids[0], at);
+            vxc_snapshot_jobs_discard_bytes_before(f.snapshots, &f.ids[0], at);
         }
     }
     assert_int_equal(at, view.metadata->file_bytes);
@@ -209,7 +209,7 @@ static void a_staged_snapshot_completes_unread_and_stays_readable(void **state)
     init(&f);
     fill(&f);
     assert_int_equal(make(&f, 0), 0);
-    vxc_snapshot_jobs_release(f.snapshots, &f.ids[0], VXC_MIB);
+    vxc_snapshot_jobs_discard_bytes_before(f.snapshots, &f.ids[0], VXC_MIB);
     assert_int_equal(read_start(&f, 0), 0);
     deinit(&f);
 }
@@ -232,7 +232,7 @@ static void streams_wait_in_order_but_not_for_a_stalled_reader(void **state)
     }
     await_full_buffer(&f, 1);
     assert_int_equal(turn(&f, 2).file_bytes, 0);
-    vxc_snapshot_jobs_forget(f.snapshots, &f.ids[1]);
+    vxc_snapshot_jobs_drop_for_owner(f.snapshots, &f.ids[1]);
     await_full_buffer(&f, 2);
     assert_int_equal(read_start(&f, 0), 0);
     deinit(&f); /* with writers that wait */

@@ -348,7 +348,7 @@ static void a_stream_continues_after_a_restart_and_is_replaced_if_it_cannot(void
              test_check_hang(start_s)) {
             turn(&w);
         }
-        index = vxc_snapshot_sender_index(w.supply);
+        index = vxc_snapshot_sender_newest_index(w.supply);
         put_much(&w, 1);
         if (!keeps_files) {
             vxc_fetch_end(w.fetch[0]);
@@ -373,7 +373,7 @@ static void the_log_after_a_snapshot_is_retained_until_the_snapshot_is_idle(void
     put_much(&w, 100);
     fetch(&w, 0, 1);
     turn_until(&w, 0, VXC_FETCH_READY);
-    index = vxc_snapshot_sender_index(w.supply);
+    index = vxc_snapshot_sender_newest_index(w.supply);
     assert_true(index > 0);
     write_until_synced_behind(&w, index);
     for (int i = 0; i < 200; i++) {
@@ -382,7 +382,7 @@ static void the_log_after_a_snapshot_is_retained_until_the_snapshot_is_idle(void
     }
     w.ahead_ms += VXC_SNAPSHOT_IDLE_MS + 1;
     turn(&w);
-    assert_int_equal(vxc_snapshot_sender_index(w.supply), 0);
+    assert_int_equal(vxc_snapshot_sender_newest_index(w.supply), 0);
     put_much(&w, 1); /* the base moves with the next turns */
     for (const time_t start_s = test_now_s();
          vxc_replica_base_index(w.place.node->replica) <= index; test_check_hang(start_s)) {
@@ -414,19 +414,19 @@ static void the_log_retained_after_a_snapshot_is_bounded(void **state)
     put_much(&w, 600);
     fetch(&w, 0, 1);
     turn_until(&w, 0, VXC_FETCH_RECEIVING);
-    index = vxc_snapshot_sender_index(w.supply);
+    index = vxc_snapshot_sender_newest_index(w.supply);
     write_until_synced_behind(&w, index);
     w.full = true; /* a connection that brings the image too slowly */
     bytes_after = VXC_LOG_HELD_BYTES_MAX;
     for (int i = 0; i < 100; i++) {
         turn(&w);
     }
-    assert_int_equal(vxc_snapshot_sender_index(w.supply), index);
+    assert_int_equal(vxc_snapshot_sender_newest_index(w.supply), index);
     assert_true(vxc_replica_base_index(w.place.node->replica) <= index);
     bytes_after = VXC_LOG_HELD_BYTES_MAX + 1;
     turn(&w);
     bytes_after = 0;
-    assert_int_equal(vxc_snapshot_sender_index(w.supply), 0);
+    assert_int_equal(vxc_snapshot_sender_newest_index(w.supply), 0);
     w.full = false; /* who still fetches is told */
     w.ahead_ms += VXC_PEER_SNAPSHOT_RETRY_MS;
     turn_until(&w, 0, VXC_FETCH_FAILED);
@@ -593,10 +593,11 @@ static void low_disk_space_drops_a_cross_site_snapshot_with_retry_backoff(void *
         w.remote = false;
         w.low_on_space = true;
         turn(&w);
-        assert_true(vxc_snapshot_sender_index(w.supply) > 0); /* a local member still gets it */
+        assert_true(vxc_snapshot_sender_newest_index(w.supply) >
+                    0); /* a local member still gets it */
         w.remote = true;
         turn(&w);
-        assert_int_equal(vxc_snapshot_sender_index(w.supply), 0);
+        assert_int_equal(vxc_snapshot_sender_newest_index(w.supply), 0);
         w.low_on_space = false;
         w.ahead_ms += delay_ms - 1;
         fetch(&w, 0, 1);
@@ -624,11 +625,11 @@ static void the_log_held_for_a_cross_site_snapshot_is_bounded_by_the_retention(v
     turn_until(&w, 0, VXC_FETCH_READY);
     bytes_after = RETENTION;
     turn(&w);
-    assert_true(vxc_snapshot_sender_index(w.supply) > 0);
+    assert_true(vxc_snapshot_sender_newest_index(w.supply) > 0);
     bytes_after = RETENTION + 1;
     turn(&w);
     bytes_after = 0;
-    assert_int_equal(vxc_snapshot_sender_index(w.supply), 0);
+    assert_int_equal(vxc_snapshot_sender_newest_index(w.supply), 0);
     remote_world = NULL;
     unmake_world(&w);
 }
@@ -638,7 +639,7 @@ static void the_log_held_for_a_cross_site_snapshot_is_bounded_by_the_retention(v
 __typeof__(vxc_replica_members) __real_vxc_replica_members, __wrap_vxc_replica_members;
 __typeof__(vxc_replica_member_is_redundant) __wrap_vxc_replica_member_is_redundant;
 __typeof__(vxc_replica_offer_snapshot) __wrap_vxc_replica_offer_snapshot;
-__typeof__(vxc_fsm_work) __real_vxc_fsm_work, __wrap_vxc_fsm_work;
+__typeof__(vxc_fsm_work_done) __real_vxc_fsm_work_done, __wrap_vxc_fsm_work_done;
 
 uint32_t __wrap_vxc_replica_members(const struct vxc_replica *replica,
                                     struct vxc_replica_member *members)
@@ -669,9 +670,9 @@ bool __wrap_vxc_replica_member_is_redundant(const struct vxc_replica *replica, u
     return remote_world != NULL && remote_world->is_redundant;
 }
 
-uint64_t __wrap_vxc_fsm_work(const struct vxc_fsm *fsm)
+uint64_t __wrap_vxc_fsm_work_done(const struct vxc_fsm *fsm)
 {
-    return __real_vxc_fsm_work(fsm) + (remote_world != NULL ? remote_world->work : 0);
+    return __real_vxc_fsm_work_done(fsm) + (remote_world != NULL ? remote_world->work : 0);
 }
 
 /* The first peer has installed an image, and the node has committed later entries. Returns the
@@ -682,14 +683,15 @@ static uint64_t install_behind(struct world *w)
     attach(w);
     remote_world = w;
     put_much(w, 20);
-    vxc_snapshot_sender_on_wanted(w->supply, FIRST_PEER);
+    vxc_snapshot_sender_on_peer_behind(w->supply, FIRST_PEER);
     turn(w);
-    assert_int_equal(vxc_snapshot_sender_index(w->supply), 0); /* an offer makes no snapshot */
+    assert_int_equal(vxc_snapshot_sender_newest_index(w->supply),
+                     0); /* an offer makes no snapshot */
     fetch(w, 0, offered_index);
     turn_until(w, 0, VXC_FETCH_READY);
     put_much(w, 20);
     vxc_replica_commit_and_wait(w->place.node->replica);
-    w->match_index = vxc_snapshot_sender_index(w->supply);
+    w->match_index = vxc_snapshot_sender_newest_index(w->supply);
     turn(w);
     return w->match_index;
 }
@@ -704,15 +706,15 @@ static void the_log_is_held_until_the_peer_has_replayed_it(void **state)
         w.ahead_ms += VXC_SNAPSHOT_IDLE_MS / 2;
         w.match_index++;
         turn(&w);
-        assert_int_equal(vxc_snapshot_sender_index(w.supply), index);
+        assert_int_equal(vxc_snapshot_sender_newest_index(w.supply), index);
     }
     w.match_index = applied(&w);
     bytes_after = VXC_SYNC_LOG_BYTES; /* the next commit would let these be compacted */
     turn(&w);
     bytes_after = 0;
-    assert_int_equal(vxc_snapshot_sender_index(w.supply), index);
+    assert_int_equal(vxc_snapshot_sender_newest_index(w.supply), index);
     turn(&w);
-    assert_int_equal(vxc_snapshot_sender_index(w.supply), 0);
+    assert_int_equal(vxc_snapshot_sender_newest_index(w.supply), 0);
     remote_world = NULL;
     unmake_world(&w);
 }
@@ -725,7 +727,7 @@ static void a_primary_that_is_low_on_space_holds_no_log_for_a_replay(void **stat
     (void)install_behind(&w);
     w.low_on_space = true;
     turn(&w);
-    assert_int_equal(vxc_snapshot_sender_index(w.supply), 0);
+    assert_int_equal(vxc_snapshot_sender_newest_index(w.supply), 0);
     remote_world = NULL;
     unmake_world(&w);
 }
@@ -736,7 +738,7 @@ static void a_peer_that_stops_replaying_gets_a_newer_snapshot_or_times_out(void 
     const uint64_t index = install_behind(&w);
 
     (void)state;
-    vxc_snapshot_sender_on_wanted(w.supply, FIRST_PEER);
+    vxc_snapshot_sender_on_peer_behind(w.supply, FIRST_PEER);
     w.ahead_ms += VXC_PEER_SNAPSHOT_RETRY_MS;
     turn(&w);
     assert_true(offered_index > index);
@@ -744,7 +746,7 @@ static void a_peer_that_stops_replaying_gets_a_newer_snapshot_or_times_out(void 
     turn_until(&w, 0, VXC_FETCH_READY);
     w.ahead_ms += VXC_SNAPSHOT_IDLE_MS + 1;
     turn(&w);
-    assert_int_equal(vxc_snapshot_sender_index(w.supply), 0);
+    assert_int_equal(vxc_snapshot_sender_newest_index(w.supply), 0);
     remote_world = NULL;
     unmake_world(&w);
 }

@@ -13,7 +13,7 @@ enum phase { NOT_OFFERED, NEEDS_SNAPSHOT, CURRENT };
 
 struct site {
     enum phase phases[MEMBERS + 1]; /* by id */
-    struct vxc_fetch_source sources[MEMBERS + 1];
+    struct vxc_fetch_source_selector sources[MEMBERS + 1];
     unsigned wan_transfers, current;
 };
 
@@ -46,7 +46,7 @@ static void step(struct site *site, uint64_t id, bool may_finish)
         site->phases[id] = CURRENT;
         site->current++;
     } else if (site->phases[asked] == NOT_OFFERED ||
-               !vxc_fetch_source_on_request(&site->sources[asked], id)) {
+               !vxc_fetch_source_should_peer_wait(&site->sources[asked], id)) {
         ask_next(site, id);
     }
 }
@@ -71,7 +71,7 @@ static void a_site_needs_one_wan_transfer_under_any_interleaving(void **state)
 static void the_primary_is_asked_after_every_neighbor_has_failed(void **state)
 {
     const uint64_t neighbors[] = {6, 4};
-    struct vxc_fetch_source source;
+    struct vxc_fetch_source_selector source;
 
     (void)state;
     vxc_fetch_source_init(&source, 5, PRIMARY);
@@ -79,7 +79,7 @@ static void the_primary_is_asked_after_every_neighbor_has_failed(void **state)
     assert_int_equal(vxc_fetch_source_next(&source, neighbors, 1, false), 0);
     assert_int_equal(vxc_fetch_source_next(&source, neighbors, 2, false), 4);
     assert_int_equal(vxc_fetch_source_next(&source, neighbors, 2, true), PRIMARY);
-    assert_true(vxc_fetch_source_on_request(&source, 4));
+    assert_true(vxc_fetch_source_should_peer_wait(&source, 4));
 }
 
 int main(void)

@@ -16,7 +16,7 @@
 
 __typeof__(nanosleep) __wrap_nanosleep;
 __typeof__(clock_gettime) __wrap_clock_gettime;
-uint64_t __wrap_vxc_stall_faults(void);
+uint64_t __wrap_vxc_stall_major_fault_count(void);
 
 enum {
     BUSY = VXC_SNAPSHOT_THROTTLE_BUSY_WORK_PER_S * VXC_SNAPSHOT_THROTTLE_UPDATE_MS / 1000,
@@ -38,7 +38,7 @@ int __wrap_clock_gettime(clockid_t clock, struct timespec *time)
     return 0;
 }
 
-uint64_t __wrap_vxc_stall_faults(void)
+uint64_t __wrap_vxc_stall_major_fault_count(void)
 {
     return faults;
 }
@@ -57,7 +57,7 @@ static bool pauses_after(uint64_t work, uint64_t disk_free)
 {
     now_ms += VXC_SNAPSHOT_THROTTLE_UPDATE_MS;
     load.work += work;
-    if (vxc_snapshot_throttle_is_due(&pace, now_ms)) {
+    if (vxc_snapshot_throttle_needs_update(&pace, now_ms)) {
         vxc_snapshot_throttle_update(&pace, now_ms, load, &store, log_bytes, disk_free);
     }
     sleeps = 0;
@@ -101,7 +101,8 @@ static void a_slow_reader_is_awaited_spilled_or_aborted(void **state)
 {
     static const struct {
         uint64_t growth;
-        struct vxc_snapshot_throttle_cost cost; /* pinned, spilled, remaining, headroom, reserve */
+        struct vxc_snapshot_slow_reader_disk_usage
+            cost; /* pinned, spilled, remaining, headroom, reserve */
         enum vxc_snapshot_throttle_verdict verdict;
     } cases[] = {
         {1000, {1000, 0, 500, PLENTY, 40}, VXC_SNAPSHOT_THROTTLE_WAIT},
@@ -121,7 +122,7 @@ static void a_slow_reader_is_awaited_spilled_or_aborted(void **state)
         vxc_snapshot_throttle_end(&pace); /* an urgent snapshot is judged too */
         store.file_bytes += cases[i].growth;
         (void)pauses_after(BUSY, PLENTY);
-        assert_int_equal(vxc_snapshot_throttle_check_reader(&pace, &cases[i].cost),
+        assert_int_equal(vxc_snapshot_throttle_slow_reader_action(&pace, &cases[i].cost),
                          cases[i].verdict);
     }
 }
@@ -140,7 +141,7 @@ static void state_file_growth_suspends_pauses_until_the_snapshot_is_written(void
         store.file_bytes++;
         assert_false(pauses_after(BUSY, cases[i].disk_free));
         assert_false(pauses_after(BUSY, PLENTY));
-        vxc_snapshot_throttle_note_written(&pace);
+        vxc_snapshot_throttle_on_fully_written(&pace);
         assert_true(pauses_after(BUSY, PLENTY));
     }
 }

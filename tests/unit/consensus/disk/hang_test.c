@@ -252,10 +252,10 @@ static void a_disk_hang_and_its_recovery_are_each_reported_once(void **state)
     (void)state;
     vxc_disk_watch_init(&watch, 2000);
     for (int i = 0; i < 400; i++) { /* ten flushes of 4 s, one behind the other */
-        enum vxc_episode_change news = vxc_disk_watch_update(&watch, &view);
+        enum vxc_debounced_condition_change news = vxc_disk_watch_update(&watch, &view);
 
-        begun += news == VXC_EPISODE_BEGAN;
-        ended += news == VXC_EPISODE_ENDED;
+        begun += news == VXC_DEBOUNCED_CONDITION_BEGAN;
+        ended += news == VXC_DEBOUNCED_CONDITION_ENDED;
         view.durable_index += i % 40 == 39;
         view.now_ms += 100;
     }
@@ -263,11 +263,11 @@ static void a_disk_hang_and_its_recovery_are_each_reported_once(void **state)
     assert_int_equal(ended, 0);
     view.is_waiting = false;
     for (int i = 0; i < 100; i++) {
-        ended += vxc_disk_watch_update(&watch, &view) == VXC_EPISODE_ENDED;
+        ended += vxc_disk_watch_update(&watch, &view) == VXC_DEBOUNCED_CONDITION_ENDED;
         view.now_ms += 100;
     }
     assert_int_equal(ended, 1);
-    assert_int_equal(vxc_disk_watch_episode_ms(&watch), 39900);
+    assert_int_equal(vxc_disk_watch_last_outage_ms(&watch), 39900);
     assert_false(watch.hangs);
 }
 
@@ -278,9 +278,9 @@ static void a_process_suspension_is_not_treated_as_a_disk_hang(void **state)
 
     (void)state;
     vxc_disk_watch_init(&watch, 2000);
-    assert_int_equal(vxc_disk_watch_update(&watch, &view), VXC_EPISODE_UNCHANGED);
+    assert_int_equal(vxc_disk_watch_update(&watch, &view), VXC_DEBOUNCED_CONDITION_UNCHANGED);
     view.now_ms += 3600000;
-    assert_int_equal(vxc_disk_watch_update(&watch, &view), VXC_EPISODE_UNCHANGED);
+    assert_int_equal(vxc_disk_watch_update(&watch, &view), VXC_DEBOUNCED_CONDITION_UNCHANGED);
     assert_false(watch.hangs);
 }
 

@@ -16,9 +16,10 @@ enum { TURNS_S = 200 }; /* a turn is 5 ms */
 static const struct vxc_store *stalled[NODES_MAX + 1];
 static bool one_commit_passes;
 
-__typeof__(vxc_store_collect) __real_vxc_store_collect, __wrap_vxc_store_collect;
+__typeof__(vxc_store_collect_finished_commit) __real_vxc_store_collect_finished_commit,
+    __wrap_vxc_store_collect_finished_commit;
 
-bool __wrap_vxc_store_collect(struct vxc_store *store)
+bool __wrap_vxc_store_collect_finished_commit(struct vxc_store *store)
 {
     for (int id = 1; id <= NODES_MAX; id++) {
         if (stalled[id] == store && !one_commit_passes) {
@@ -26,7 +27,7 @@ bool __wrap_vxc_store_collect(struct vxc_store *store)
         }
     }
     one_commit_passes = false;
-    return __real_vxc_store_collect(store);
+    return __real_vxc_store_collect_finished_commit(store);
 }
 
 static void stall(const struct cluster *c, uint64_t id)
@@ -42,7 +43,7 @@ static void resume(uint64_t id)
 static void finish_one_commit(struct cluster *c, uint64_t id)
 {
     one_commit_passes = true;
-    vxc_replica_on_store(c->worlds[id].replica);
+    vxc_replica_on_store_fd_readable(c->worlds[id].replica);
 }
 
 static struct vxc_replica_status status_of(struct cluster *c, uint64_t id)

@@ -249,7 +249,7 @@ static void node_apply(struct node *node, uint64_t now)
         if (entry->type == VXC_LOG_CHANGE) {
             vxc_engine_on_configuration_applied(node->engine, now, node->applied, entry->payload);
         } else if (entry->term == vxc_engine_term(node->engine)) {
-            vxc_engine_on_own_term_applied(node->engine);
+            vxc_engine_on_own_term_entry_applied(node->engine);
         }
     }
 }
@@ -698,18 +698,18 @@ static void guard_g1_makes_every_change_the_first_of_its_batch(void **state)
     entries[4] = (struct vxc_engine_entry){1, VXC_LOG_COMMAND, text("6")};
     message = append_message(1, 1, 1, 1, entries, 2);
     assert_int_equal(vxc_engine_receive(node.engine, 1001, &message), 0);
-    assert_int_equal(vxc_engine_pending_configuration(node.engine), 3);
+    assert_int_equal(vxc_engine_pending_config_index(node.engine), 3);
     assert_int_equal(node.last, 3);
     vxc_engine_on_persisted(node.engine, 1002, 3);
     message = append_message(1, 3, 1, 3, NULL, 0);
     assert_int_equal(vxc_engine_receive(node.engine, 1003, &message), 0);
     node_apply(&node, 1003);
-    assert_int_equal(vxc_engine_committed_configuration(node.engine), 3);
-    assert_int_equal(vxc_engine_pending_configuration(node.engine), 0);
+    assert_int_equal(vxc_engine_committed_config_index(node.engine), 3);
+    assert_int_equal(vxc_engine_pending_config_index(node.engine), 0);
 
     message = append_message(1, 3, 1, 3, &entries[2], 3);
     assert_int_equal(vxc_engine_receive(node.engine, 1004, &message), 0);
-    assert_int_equal(vxc_engine_pending_configuration(node.engine), 5);
+    assert_int_equal(vxc_engine_pending_config_index(node.engine), 5);
     assert_int_equal(node.last, 6);
     vxc_buffer_free(&four);
     vxc_buffer_free(&three);
@@ -810,7 +810,7 @@ static void a_snapshot_is_installed_once_and_later_entries_are_appended(void **s
     assert_int_equal(node.installs, 1);
     assert_int_equal(node.installed.index, 9);
     assert_int_equal(node.installed.term, 4);
-    assert_true(vxc_engine_installing(node.engine));
+    assert_true(vxc_engine_is_installing_snapshot(node.engine));
     assert_int_equal(vxc_engine_receive(node.engine, 1002, &message), 0); /* a repeat is dropped */
     assert_int_equal(node.installs, 1);
 
@@ -822,7 +822,7 @@ static void a_snapshot_is_installed_once_and_later_entries_are_appended(void **s
     vxc_engine_free(node.engine);
     node_create(&node, 1, &wire);
     assert_int_equal(node_start(&node, 1003), 0);
-    assert_false(vxc_engine_installing(node.engine));
+    assert_false(vxc_engine_is_installing_snapshot(node.engine));
     assert_int_equal(vxc_engine_commit_index(node.engine), 9);
     assert_int_equal(vxc_engine_last_index(node.engine), 9);
     entry.payload = text("ten");

@@ -158,18 +158,19 @@ static void a_write_over_the_quota_waits_if_others_are_in_flight(void **state)
 
 static void admission_follows_the_majority_with_the_most_disk_space(void **state)
 {
-    const enum vxc_shortage reports[] = {VXC_SHORTAGE_NONE, VXC_SHORTAGE_LOG, VXC_SHORTAGE_HEADROOM,
-                                         VXC_SHORTAGE_NONE, VXC_SHORTAGE_NONE};
+    const enum vxc_resource_shortage reports[] = {VXC_SHORTAGE_NONE, VXC_SHORTAGE_LOG,
+                                                  VXC_SHORTAGE_HEADROOM, VXC_SHORTAGE_NONE,
+                                                  VXC_SHORTAGE_NONE};
     struct vxc_admission_facts facts = healthy;
 
     (void)state;
-    assert_int_equal(vxc_admission_quorum(reports, 5, 5), VXC_SHORTAGE_NONE);
-    assert_int_equal(vxc_admission_quorum(reports, 1, 3),
+    assert_int_equal(vxc_admission_quorum_shortage(reports, 5, 5), VXC_SHORTAGE_NONE);
+    assert_int_equal(vxc_admission_quorum_shortage(reports, 1, 3),
                      VXC_SHORTAGE_NONE); /* not a space problem */
-    facts.quorum = vxc_admission_quorum(reports, 3, 3);
+    facts.quorum = vxc_admission_quorum_shortage(reports, 3, 3);
     assert_int_equal(decide(&facts, VXC_WRITE_GROWTH), VXC_REJECT_QUORUM_DISK_FULL);
     assert_int_equal(decide(&facts, VXC_WRITE_REMOVAL), VXC_ACCEPT);
-    facts.quorum = vxc_admission_quorum(reports, 2, 3);
+    facts.quorum = vxc_admission_quorum_shortage(reports, 2, 3);
     assert_int_equal(decide(&facts, VXC_WRITE_REMOVAL), VXC_REJECT_QUORUM_DISK_FULL);
 }
 

@@ -167,7 +167,7 @@ static void check_row(void **state)
 
     assert_int_equal(vxc_handover_decide(&facts), row->transferee);
     if (facts.impairment == VXC_IMPAIRED_SPACE) {
-        assert_int_equal(vxc_handover_can_provide_space(&facts), row->transferee != NONE);
+        assert_int_equal(vxc_handover_would_fix_shortage(&facts), row->transferee != NONE);
     }
 }
 
@@ -187,14 +187,14 @@ static void the_hold_off_doubles_while_the_reason_recurs(void **state)
     struct vxc_handover_facts facts = {IMPAIRED(CLIENTS)};
 
     (void)state;
-    assert_int_equal(vxc_handover_hold_ms(&facts), VXC_HANDOVER_HOLD_MS_MIN);
+    assert_int_equal(vxc_handover_cooldown_ms(&facts), VXC_HANDOVER_HOLD_MS_MIN);
     facts.previous.reason = VXC_IMPAIRED_CLIENTS;
     facts.previous.hold_ms = VXC_HANDOVER_HOLD_MS_MIN;
-    assert_int_equal(vxc_handover_hold_ms(&facts), 2 * VXC_HANDOVER_HOLD_MS_MIN);
+    assert_int_equal(vxc_handover_cooldown_ms(&facts), 2 * VXC_HANDOVER_HOLD_MS_MIN);
     facts.previous.hold_ms = VXC_HANDOVER_HOLD_MS_MAX;
-    assert_int_equal(vxc_handover_hold_ms(&facts), VXC_HANDOVER_HOLD_MS_MAX);
+    assert_int_equal(vxc_handover_cooldown_ms(&facts), VXC_HANDOVER_HOLD_MS_MAX);
     facts.previous.age_ms = VXC_HANDOVER_QUIET_FACTOR * VXC_HANDOVER_HOLD_MS_MAX;
-    assert_int_equal(vxc_handover_hold_ms(&facts), VXC_HANDOVER_HOLD_MS_MIN);
+    assert_int_equal(vxc_handover_cooldown_ms(&facts), VXC_HANDOVER_HOLD_MS_MIN);
 }
 
 int main(void)

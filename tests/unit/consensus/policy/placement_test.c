@@ -10,7 +10,7 @@
 
 #include "consensus/policy/placement.h"
 
-static struct vxc_placement placement;
+static struct vxc_placement_members placement;
 static struct vxc_intended_topology intended;
 static uint32_t expect;
 
@@ -49,7 +49,7 @@ static void are(const char *members)
 static void change(enum vxc_membership_change kind, uint64_t id, const char *target,
                    const char *members)
 {
-    vxc_placement_change(&placement, kind, id, target, &intended);
+    vxc_placement_apply_member_change(&placement, kind, id, target, &intended);
     are(members);
 }
 
@@ -212,7 +212,7 @@ static void the_intended_topology_has_capacity_for_one_site_per_member(void **st
     expect = VXC_CONFIGURATION_MEMBERS_MAX;
     are("ABCDEFGHIJKLMNOP");
     are("A--DEFGHIJKLMNOPQ");
-    assert_int_equal(intended.site_count, VXC_INTENDED_MEMBERS_MAX);
+    assert_int_equal(intended.site_count, VXC_INTENDED_TOPOLOGY_MEMBERS_MAX);
     are("AbcDEFGHIJKLMNO-Q");
     promotes("2");
 }

@@ -46,9 +46,9 @@ static void a_small_map_limits_writes_like_a_small_disk(void **state)
     struct vxc_space space = with_headroom(1000 * MIB);
 
     (void)state;
-    assert_false(vxc_space_is_limited_by_map(&space));
+    assert_false(vxc_space_is_limited_by_lmdb_map(&space));
     space.state.map_free = space.state.reserve + VXC_DISK_HYSTERESIS_BYTES + 5 * MIB;
-    assert_true(vxc_space_is_limited_by_map(&space));
+    assert_true(vxc_space_is_limited_by_lmdb_map(&space));
     assert_int_equal(vxc_space_check(&space, &idle, 5 * MIB), VXC_SPACE_FITS);
     assert_int_equal(vxc_space_check(&space, &idle, 5 * MIB + 1), VXC_SPACE_FULL);
     space.state.reusable = space.state.contiguous = 10 * MIB;
@@ -165,16 +165,16 @@ static void log_retention_uses_at_most_half_of_the_unused_space(void **state)
     struct vxc_space space = with_headroom(margin + 400 * MIB);
 
     (void)state;
-    assert_int_equal(vxc_space_retention_max(&space, 0, 0), 200 * MIB);
+    assert_int_equal(vxc_space_retained_log_bytes_max(&space, 0, 0), 200 * MIB);
     space = with_headroom(margin + 200 * MIB); /* the retained log has taken its half */
-    assert_int_equal(vxc_space_retention_max(&space, 200 * MIB, 0), 200 * MIB);
-    assert_int_equal(vxc_space_retention_max(&space, 200 * MIB, 300 * MIB), 50 * MIB);
+    assert_int_equal(vxc_space_retained_log_bytes_max(&space, 200 * MIB, 0), 200 * MIB);
+    assert_int_equal(vxc_space_retained_log_bytes_max(&space, 200 * MIB, 300 * MIB), 50 * MIB);
     space = with_headroom(margin);
-    assert_int_equal(vxc_space_retention_max(&space, 0, 0), 0);
+    assert_int_equal(vxc_space_retained_log_bytes_max(&space, 0, 0), 0);
     assert_false(vxc_space_is_tight(&space));
     space = with_headroom(0);
     space.state.reusable = 1000 * MIB; /* of no use to the log */
-    assert_int_equal(vxc_space_retention_max(&space, 0, 0), 0);
+    assert_int_equal(vxc_space_retained_log_bytes_max(&space, 0, 0), 0);
 }
 
 static void no_segment_is_kept_for_recycling_when_disk_space_is_low(void **state)
@@ -182,13 +182,13 @@ static void no_segment_is_kept_for_recycling_when_disk_space_is_low(void **state
     struct vxc_space space = with_headroom(100000 * MIB);
 
     (void)state;
-    assert_int_equal(vxc_space_recycle_max(&space), 512 * MIB);
+    assert_int_equal(vxc_space_recycled_log_bytes_max(&space), 512 * MIB);
     space = with_headroom(7 * space.segment);
-    assert_true(vxc_space_recycle_max(&space) < space.segment);
+    assert_true(vxc_space_recycled_log_bytes_max(&space) < space.segment);
     assert_false(vxc_space_is_tight(&space));
     space.state.reusable = 100000 * MIB;
     space.state.disk_free = space.segment;
-    assert_true(vxc_space_recycle_max(&space) < space.segment);
+    assert_true(vxc_space_recycled_log_bytes_max(&space) < space.segment);
 }
 
 static void a_log_without_a_spare_segment_claims_no_space_from_compaction(void **state)
@@ -196,10 +196,11 @@ static void a_log_without_a_spare_segment_claims_no_space_from_compaction(void *
     struct vxc_space space = with_headroom(0);
 
     (void)state;
-    assert_int_equal(vxc_space_claimed(&space), space.state.disk_free - VXC_DISK_HYSTERESIS_BYTES);
+    assert_int_equal(vxc_space_reserved_free_bytes(&space),
+                     space.state.disk_free - VXC_DISK_HYSTERESIS_BYTES);
     space.log = space.segment;
     space.log_is_one_file = true;
-    assert_int_equal(vxc_space_claimed(&space), 0);
+    assert_int_equal(vxc_space_reserved_free_bytes(&space), 0);
 }
 
 int main(void)

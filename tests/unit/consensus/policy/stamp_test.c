@@ -31,7 +31,8 @@ static struct vxc_clock_reading later(uint8_t boot, uint64_t boot_ms, int64_t wa
 /* The downtime that counts for the recorded entry. */
 static uint64_t counted_ms(struct vxc_clock_reading now, bool trust_wall_clock)
 {
-    return vxc_time_record_resume(&record, &record.entry, &now, trust_wall_clock) - STAMP_MS;
+    return vxc_time_record_resumed_time_ms(&record, &record.entry, &now, trust_wall_clock) -
+           STAMP_MS;
 }
 
 /* Cluster time after DOWN_MS, for a log that ends with this entry. */
@@ -40,14 +41,18 @@ static uint64_t resumed_ms(uint64_t index, uint64_t term, uint64_t stamp_ms, boo
     const struct vxc_clock_reading now = later(1, DOWN_MS, DOWN_MS);
     const struct vxc_stamped_entry last = {index, term, stamp_ms, compacted};
 
-    return vxc_time_record_resume(&record, &last, &now, false);
+    return vxc_time_record_resumed_time_ms(&record, &last, &now, false);
 }
 
 static void a_stamp_follows_the_boot_clock_unless_it_is_stopped(void **state)
 {
     (void)state;
-    assert_int_equal(vxc_stamp_at(&(struct vxc_stamp){100, 1}, DOWN_MS * NS_PER_MS), 99 + DOWN_MS);
-    assert_int_equal(vxc_stamp_at(&(struct vxc_stamp){100, VXC_STAMP_STOPPED}, NS_PER_MS), 100);
+    assert_int_equal(
+        vxc_time_anchor_cluster_ms(&(struct vxc_time_anchor){100, 1}, DOWN_MS * NS_PER_MS),
+        99 + DOWN_MS);
+    assert_int_equal(vxc_time_anchor_cluster_ms(
+                         &(struct vxc_time_anchor){100, VXC_TIME_ANCHOR_STOPPED}, NS_PER_MS),
+                     100);
 }
 
 static void within_one_boot_a_wall_clock_jump_adds_no_downtime(void **state)
@@ -79,7 +84,8 @@ static void unknown_boot_ids_are_not_equal(void **state)
 
     (void)state;
     unknown.reading.boot_id[0] = 0;
-    assert_int_equal(vxc_time_record_resume(&unknown, &record.entry, &now, false), STAMP_MS);
+    assert_int_equal(vxc_time_record_resumed_time_ms(&unknown, &record.entry, &now, false),
+                     STAMP_MS);
 }
 
 static void an_empty_time_record_adds_no_downtime(void **state)
@@ -88,8 +94,8 @@ static void an_empty_time_record_adds_no_downtime(void **state)
     const struct vxc_time_record none = {0};
 
     (void)state;
-    assert_int_equal(vxc_time_record_resume(&none, &record.entry, &now, true), STAMP_MS);
-    assert_int_equal(vxc_time_record_resume(&none, &none.entry, &now, true), 0);
+    assert_int_equal(vxc_time_record_resumed_time_ms(&none, &record.entry, &now, true), STAMP_MS);
+    assert_int_equal(vxc_time_record_resumed_time_ms(&none, &none.entry, &now, true), 0);
 }
 
 static void a_time_record_applies_to_earlier_entries_and_the_nodes_own_term(void **state)
@@ -126,11 +132,11 @@ static void a_time_record_covers_the_previous_term_only_up_to_the_known_entry(vo
 
     (void)state;
     ahead.preceding = (struct vxc_entry_id){INDEX - 2, TERM - 1};
-    assert_true(vxc_time_record_applies(
+    assert_true(vxc_time_record_is_valid_for(
         &ahead, &(struct vxc_stamped_entry){INDEX - 2, TERM - 1, 0, false}));
-    assert_false(vxc_time_record_applies(
+    assert_false(vxc_time_record_is_valid_for(
         &ahead, &(struct vxc_stamped_entry){INDEX - 1, TERM - 1, 0, false}));
-    assert_false(vxc_time_record_applies(
+    assert_false(vxc_time_record_is_valid_for(
         &ahead, &(struct vxc_stamped_entry){INDEX - 2, TERM - 2, 0, false}));
 }
 

@@ -34,7 +34,8 @@ static struct disk *disk_of(const void *log_or_store)
 }
 
 __typeof__(vxc_log_durable_index) __real_vxc_log_durable_index, __wrap_vxc_log_durable_index;
-__typeof__(vxc_store_collect) __real_vxc_store_collect, __wrap_vxc_store_collect;
+__typeof__(vxc_store_collect_finished_commit) __real_vxc_store_collect_finished_commit,
+    __wrap_vxc_store_collect_finished_commit;
 __typeof__(vxc_log_space) __real_vxc_log_space, __wrap_vxc_log_space;
 __typeof__(vxc_log_finish_compaction) __real_vxc_log_finish_compaction,
     __wrap_vxc_log_finish_compaction;
@@ -46,9 +47,9 @@ uint64_t __wrap_vxc_log_durable_index(const struct vxc_log *log)
     return index != 0 ? index : __real_vxc_log_durable_index(log);
 }
 
-bool __wrap_vxc_store_collect(struct vxc_store *store)
+bool __wrap_vxc_store_collect_finished_commit(struct vxc_store *store)
 {
-    return !disk_of(store)->commit_runs && __real_vxc_store_collect(store);
+    return !disk_of(store)->commit_runs && __real_vxc_store_collect_finished_commit(store);
 }
 
 struct vxc_log_space __wrap_vxc_log_space(const struct vxc_log *log)
@@ -224,7 +225,7 @@ static void write_to_limited_log_for(int count, bool writes_queue)
             write_async(1);
         }
         if (writes_queue) {
-            vxc_replica_note_queue_wait(replica(first));
+            vxc_replica_record_write_queue_wait(replica(first));
         }
         cluster_turn(&c);
     }
@@ -236,7 +237,7 @@ static void a_disk_that_limits_the_throughput_hands_over(void **state)
     write_to_limited_log_for(3 * SECOND, false);
     assert_int_equal(elections(), 0);
     write_to_limited_log_for(3 * SECOND, true);
-    assert_int_equal(vxc_replica_resigned_for(replica(first)), VXC_IMPAIRED_LOG);
+    assert_int_equal(vxc_replica_recent_handover_reason(replica(first)), VXC_IMPAIRED_LOG);
 }
 
 /* The followers still report the delay of their own hang. */
@@ -332,21 +333,21 @@ static void a_slow_link_causes_a_handover_even_if_an_entry_gets_through(void **s
     carry(&c, first, third);
     write_async(1);
     trickle_for(SECOND / 2);
-    assert_int_equal(vxc_replica_resigned_for(replica(first)), VXC_IMPAIRED_REPLICATION);
+    assert_int_equal(vxc_replica_recent_handover_reason(replica(first)), VXC_IMPAIRED_REPLICATION);
 }
 
 static void the_delay_of_an_entry_includes_its_wait_behind_another(void **state)
 {
-    struct vxc_delay delay = {0};
+    struct vxc_stage_delay delay = {0};
 
     (void)state;
-    vxc_delay_update(&delay, 0, 1, 0);
-    vxc_delay_update(&delay, 10, 2, 0);
-    vxc_delay_update(&delay, 900, 3, 1);
-    vxc_delay_update(&delay, 300, 3, 1);
-    assert_int_equal(vxc_delay_current_ms(&delay), 1200);
-    vxc_delay_update(&delay, 10, 3, 3);
-    assert_int_equal(vxc_delay_current_ms(&delay), 0);
+    vxc_stage_delay_update(&delay, 0, 1, 0);
+    vxc_stage_delay_update(&delay, 10, 2, 0);
+    vxc_stage_delay_update(&delay, 900, 3, 1);
+    vxc_stage_delay_update(&delay, 300, 3, 1);
+    assert_int_equal(vxc_stage_delay_current_ms(&delay), 1200);
+    vxc_stage_delay_update(&delay, 10, 3, 3);
+    assert_int_equal(vxc_stage_delay_current_ms(&delay), 0);
 }
 
 static void a_full_primary_hands_over_only_if_a_quorum_has_space(void **state)
@@ -417,13 +418,13 @@ static void a_transfer_avoids_a_member_that_is_stopping(void **state)
 static void the_primary_hands_over_only_if_most_clients_cannot_reach_it(void **state)
 {
     (void)state;
-    vxc_replica_note_clients(replica(third), 0, VXC_STRANDED_CLIENTS_MIN - 1);
+    vxc_replica_set_client_counts(replica(third), 0, VXC_STRANDED_CLIENTS_MIN - 1);
     turns(&c, 3 * SECOND);
-    vxc_replica_note_clients(replica(first), VXC_STRANDED_CLIENTS_MIN, 0);
-    vxc_replica_note_clients(replica(third), 0, VXC_STRANDED_CLIENTS_MIN);
+    vxc_replica_set_client_counts(replica(first), VXC_STRANDED_CLIENTS_MIN, 0);
+    vxc_replica_set_client_counts(replica(third), 0, VXC_STRANDED_CLIENTS_MIN);
     turns(&c, 3 * SECOND);
     assert_int_equal(elections(), 0);
-    vxc_replica_note_clients(replica(first), 0, 0);
+    vxc_replica_set_client_counts(replica(first), 0, 0);
     turns(&c, SECOND / 4);
     assert_int_equal(primary(&c), third);
 }
@@ -431,8 +432,8 @@ static void the_primary_hands_over_only_if_most_clients_cannot_reach_it(void **s
 static void stranded_clients_do_not_also_depose_the_next_primary(void **state)
 {
     (void)state;
-    vxc_replica_note_clients(replica(second), 0, 10);
-    vxc_replica_note_clients(replica(third), 0, 10);
+    vxc_replica_set_client_counts(replica(second), 0, 10);
+    vxc_replica_set_client_counts(replica(third), 0, 10);
     turns(&c, SECOND);
     assert_int_equal(elections(), 1);
 }
@@ -441,7 +442,7 @@ static void strand_clients_for(int count)
 {
     for (int i = 0; i < count; i++) {
         for (uint64_t id = 1; id <= 3; id++) {
-            vxc_replica_note_clients(replica(id), 0, 10);
+            vxc_replica_set_client_counts(replica(id), 0, 10);
         }
         cluster_turn(&c);
     }
@@ -506,7 +507,7 @@ static void a_paced_commit_is_not_reported_as_slow(void **state)
     (void)state;
     delay_paced_commit(second);
     write_for(8 * SECOND / 10);
-    assert_in_range(vxc_replica_report(replica(second)).commit_ms, 0, 100);
+    assert_in_range(vxc_replica_build_health_report(replica(second)).commit_ms, 0, 100);
 }
 
 static void a_paced_commit_that_takes_too_long_is_reported(void **state)
@@ -514,7 +515,7 @@ static void a_paced_commit_that_takes_too_long_is_reported(void **state)
     (void)state;
     delay_paced_commit(second);
     write_for(2 * SECOND);
-    assert_in_range(vxc_replica_report(replica(second)).commit_ms, 900, 2100);
+    assert_in_range(vxc_replica_build_health_report(replica(second)).commit_ms, 900, 2100);
 }
 
 static void a_slow_commit_that_delays_no_write_is_no_impairment(void **state)
@@ -532,7 +533,7 @@ static void an_idle_member_keeps_reporting_its_last_commit(void **state)
     turns(&c, 2 * SECOND);
     disks[second].commit_runs = false;
     turns(&c, 3 * VXC_DELAY_PEAK_MS * SECOND / 1000);
-    assert_in_range(vxc_replica_report(replica(second)).commit_ms, 2000, 3000);
+    assert_in_range(vxc_replica_build_health_report(replica(second)).commit_ms, 2000, 3000);
 }
 
 static void a_small_commit_does_not_hide_a_slow_one(void **state)
@@ -549,7 +550,7 @@ static void a_small_commit_does_not_hide_a_slow_one(void **state)
         disks[second].commit_runs = false;
         turns(&c, SECOND / 4);
     }
-    assert_in_range(vxc_replica_report(replica(second)).commit_ms, 2000, 3000);
+    assert_in_range(vxc_replica_build_health_report(replica(second)).commit_ms, 2000, 3000);
 }
 
 /* ---- uncached rows ---- */
@@ -610,10 +611,10 @@ static void an_apply_backlog_is_forgotten_after_a_fast_entry(void **state)
     turns(&c, SECOND);
     delay_apply(second, 5 * SECOND);
     turns(&c, 3 * SECOND / 2);
-    assert_in_range(vxc_replica_report(replica(second)).apply_ms, 500, 1500);
+    assert_in_range(vxc_replica_build_health_report(replica(second)).apply_ms, 500, 1500);
     delay_apply(second, 20); /* only an entry that waits for a turn is timed */
     turns(&c, 12 * SECOND / 10);
-    assert_in_range(vxc_replica_report(replica(second)).apply_ms, 0, 100);
+    assert_in_range(vxc_replica_build_health_report(replica(second)).apply_ms, 0, 100);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)

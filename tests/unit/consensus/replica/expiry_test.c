@@ -16,12 +16,13 @@ static const struct vxc_store *stalled;
 static bool lacks_space; /* the stalled store */
 static struct vxc_budget budget;
 
-__typeof__(vxc_store_collect) __real_vxc_store_collect, __wrap_vxc_store_collect;
+__typeof__(vxc_store_collect_finished_commit) __real_vxc_store_collect_finished_commit,
+    __wrap_vxc_store_collect_finished_commit;
 __typeof__(vxc_store_stats) __real_vxc_store_stats, __wrap_vxc_store_stats;
 
-bool __wrap_vxc_store_collect(struct vxc_store *store)
+bool __wrap_vxc_store_collect_finished_commit(struct vxc_store *store)
 {
-    return store != stalled && __real_vxc_store_collect(store);
+    return store != stalled && __real_vxc_store_collect_finished_commit(store);
 }
 
 void __wrap_vxc_store_stats(struct vxc_store *store, struct vxc_store_stats *stats)
@@ -69,7 +70,7 @@ static uint64_t start(struct cluster *c, uint32_t voters)
 
 static void drain_and_destroy(struct cluster *c)
 {
-    for (int i = 0; vxc_fsm_has_expired(c->worlds[primary(c)].fsm); i++) {
+    for (int i = 0; vxc_fsm_has_expired_rows(c->worlds[primary(c)].fsm); i++) {
         assert_in_range(i, 0, TURNS_MAX);
         cluster_turn(c);
     }
@@ -180,8 +181,8 @@ static void a_write_waits_for_the_quota_that_expired_entries_free(void **state)
     stalled = c.worlds[id].store;
     turns(&c, 10);
     replica->options.quota_bytes = vxc_fsm_quota_used(c.worlds[id].fsm);
-    assert_int_equal(vxc_replica_preview_write(replica, 100), VXC_WAIT_QUOTA);
-    assert_int_equal(vxc_replica_preview_write(replica, VXC_MIB), VXC_REJECT_QUOTA);
+    assert_int_equal(vxc_replica_preview_admission(replica, 100), VXC_WAIT_QUOTA);
+    assert_int_equal(vxc_replica_preview_admission(replica, VXC_MIB), VXC_REJECT_QUOTA);
     stalled = NULL;
     drain_and_destroy(&c);
 }
@@ -216,7 +217,7 @@ static void a_steady_load_in_bursts_needs_no_checkpoints(void **state)
     for (unsigned i = 0; i < 12; i++) {
         put_many(world, 0, BURST, BURST_TTL_MS);
         turns(&c, EVERY_TURNS);
-        assert_false(vxc_fsm_has_expired(world->fsm));
+        assert_false(vxc_fsm_has_expired_rows(world->fsm));
     }
     assert_int_equal(vxc_fsm_checkpoint_index(world->fsm), checkpoint);
     drain_and_destroy(&c);
@@ -270,9 +271,9 @@ static void uncached_rows_are_removed_in_short_turns_and_small_batches(void **st
         assert_in_range(left - rest, 0, VXC_EXPIRY_ROWS_PER_ENTRY);
         left = rest;
     }
-    assert_int_equal(vxc_replica_entry_flags(world->replica),
+    assert_int_equal(vxc_replica_next_entry_expiry_flags(world->replica),
                      VXC_ENTRY_DEFERS_EXPIRY | VXC_ENTRY_SLOWS_EXPIRY);
-    vxc_table_set_meter(world->table, (struct vxc_stall_meter){0});
+    vxc_table_set_stall_meter(world->table, (struct vxc_stall_meter){0});
     drain_and_destroy(&c);
 }
 
@@ -287,9 +288,9 @@ static void only_one_entry_in_flight_reads_expired_rows(void **state)
     (void)vxc_table_get(world->table, VXC_DB_CLUSTER, vxc_slice_of_string("absent"), &unused);
     turns(&c, 10);
     assert_true(vxc_fsm_expiry_is_behind(world->fsm));
-    assert_int_equal(vxc_replica_entry_flags(world->replica),
+    assert_int_equal(vxc_replica_next_entry_expiry_flags(world->replica),
                      VXC_ENTRY_DEFERS_EXPIRY | VXC_ENTRY_HOLDS_EXPIRY);
-    vxc_table_set_meter(world->table, (struct vxc_stall_meter){0});
+    vxc_table_set_stall_meter(world->table, (struct vxc_stall_meter){0});
     drain_and_destroy(&c);
 }
 

@@ -156,7 +156,7 @@ static void larger_structures_are_scanned_less_often(void **state)
         uint64_t scans = 0;
 
         for (uint64_t step = 1; step <= STEPS; step++) {
-            scans += vxc_scan_is_due(step, items);
+            scans += vxc_invariant_scan_is_due(step, items);
         }
         assert_int_equal(scans > 0, items <= VXC_SCAN_ITEMS_MAX);
         assert_true(scans * items <= (uint64_t)STEPS * VXC_SCAN_ITEMS_PER_STEP);

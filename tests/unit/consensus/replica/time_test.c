@@ -559,7 +559,7 @@ static void the_first_read_after_a_suspend_waits_for_expiry(void **state)
         for (int i = 0; world->reads_round < round; i++) {
             assert_in_range(i, 0, TURNS_MAX);
             cluster_turn(&r.c);
-            was_withheld |= vxc_replica_withheld_round(world->replica) >= round;
+            was_withheld |= vxc_replica_read_round_awaiting_expiry(world->replica) >= round;
         }
         assert_true(was_withheld);
         assert_int_equal(world->reads_code, 0);

@@ -233,8 +233,8 @@ static void a_vacancy_survives_a_restart_of_the_cluster(void **state)
     restart_all();
     add_standby("c");
     assert_int_equal(vxc_replica_intended_topology(leader())->voters, 3);
-    assert_false(vxc_replica_has_vacancy(leader(), 4));
-    assert_true(vxc_replica_has_vacancy(leader(), 5));
+    assert_false(vxc_replica_has_voter_vacancy_for(leader(), 4));
+    assert_true(vxc_replica_has_voter_vacancy_for(leader(), 5));
 }
 
 static void a_demotion_survives_a_restart_and_never_leaves_one_voter(void **state)

@@ -62,21 +62,21 @@ static void proposals_are_looked_up_by_index_term_and_position(void **state)
     assert_int_equal(vxc_proposals_add(&proposals, &command, &a), 0);
     assert_int_equal(vxc_proposals_add(&proposals, &command, NULL), 0);
     assert_int_equal(vxc_proposals_add(&proposals, &command, &b), 0);
-    assert_int_equal(commands_in(vxc_proposals_close(&proposals, 7)), 3);
+    assert_int_equal(commands_in(vxc_proposals_close_entry(&proposals, 7)), 3);
     vxc_proposals_on_submitted(&proposals, 10, 2);
     assert_int_equal(vxc_proposals_add(&proposals, &command, &c), 0);
-    assert_int_equal(commands_in(vxc_proposals_close(&proposals, 8)), 1);
+    assert_int_equal(commands_in(vxc_proposals_close_entry(&proposals, 8)), 1);
     vxc_proposals_on_submitted(&proposals, 11, 2);
     assert_int_equal(vxc_proposals_in_flight(&proposals), 2);
 
-    assert_false(vxc_proposals_is_oldest(&proposals, 9, 2));
-    assert_false(vxc_proposals_is_oldest(&proposals, 10, 1)); /* another primary's entry */
-    assert_true(vxc_proposals_is_oldest(&proposals, 10, 2));
+    assert_false(vxc_proposals_is_oldest_entry(&proposals, 9, 2));
+    assert_false(vxc_proposals_is_oldest_entry(&proposals, 10, 1)); /* another primary's entry */
+    assert_true(vxc_proposals_is_oldest_entry(&proposals, 10, 2));
     assert_ptr_equal(vxc_proposals_take_waiter(&proposals, 0), &a);
     assert_null(vxc_proposals_take_waiter(&proposals, 1));
     assert_ptr_equal(vxc_proposals_take_waiter(&proposals, 2), &b);
     vxc_proposals_pop_applied(&proposals);
-    assert_true(vxc_proposals_is_oldest(&proposals, 11, 2));
+    assert_true(vxc_proposals_is_oldest_entry(&proposals, 11, 2));
     assert_ptr_equal(vxc_proposals_take_waiter(&proposals, 0), &c);
     vxc_proposals_pop_applied(&proposals);
     assert_int_equal(vxc_proposals_bytes(&proposals), 0);
@@ -91,12 +91,13 @@ static void entry_without_commands_is_a_tick(void **state)
 
     (void)state;
     assert_int_equal(vxc_proposals_init(&proposals), 0);
-    assert_int_equal(vxc_entry_read_head(vxc_proposals_close(&proposals, 99), &head, &rest), 0);
+    assert_int_equal(vxc_entry_read_head(vxc_proposals_close_entry(&proposals, 99), &head, &rest),
+                     0);
     assert_int_equal(head.count, 0);
     assert_int_equal(head.stamp_ms, 99);
     assert_int_equal(rest.size, 0);
     vxc_proposals_on_submitted(&proposals, 2, 2);
-    assert_true(vxc_proposals_is_oldest(&proposals, 2, 2));
+    assert_true(vxc_proposals_is_oldest_entry(&proposals, 2, 2));
     vxc_proposals_pop_applied(&proposals);
     vxc_proposals_deinit(&proposals);
 }
@@ -111,7 +112,7 @@ static void step_down_fails_submitted_as_unknown_and_unsent_as_not_primary(void 
     (void)state;
     assert_int_equal(vxc_proposals_init(&proposals), 0);
     assert_int_equal(vxc_proposals_add(&proposals, &command, &a), 0);
-    (void)vxc_proposals_close(&proposals, 1);
+    (void)vxc_proposals_close_entry(&proposals, 1);
     vxc_proposals_on_submitted(&proposals, 5, 2);
     assert_int_equal(vxc_proposals_add(&proposals, &command, &b), 0);
     assert_int_equal(vxc_proposals_add(&proposals, &command, NULL), 0);
@@ -126,7 +127,7 @@ static void step_down_fails_submitted_as_unknown_and_unsent_as_not_primary(void 
     assert_int_equal(vxc_proposals_bytes(&proposals), 0);
     assert_int_equal(vxc_proposals_in_flight(&proposals), 0);
     assert_int_equal(vxc_proposals_add(&proposals, &command, &a), 0); /* usable afterwards */
-    assert_int_equal(commands_in(vxc_proposals_close(&proposals, 1)), 1);
+    assert_int_equal(commands_in(vxc_proposals_close_entry(&proposals, 1)), 1);
     vxc_proposals_deinit(&proposals);
 }
 
@@ -147,7 +148,7 @@ static void entry_closes_at_its_target_size(void **state)
     assert_true(proposals.open.size <= VXC_ENTRY_SIZE_TARGET);
     assert_true(proposals.open.size > VXC_ENTRY_SIZE_TARGET - 2 * VALUE);
     assert_int_equal(vxc_proposals_add(&proposals, &command, NULL), VXC_EBUSY);
-    assert_int_equal(commands_in(vxc_proposals_close(&proposals, 1)), (uint32_t)count);
+    assert_int_equal(commands_in(vxc_proposals_close_entry(&proposals, 1)), (uint32_t)count);
     vxc_proposals_deinit(&proposals);
 }
 
@@ -164,7 +165,7 @@ static void an_oversized_command_gets_its_own_entry(void **state)
     assert_false(vxc_proposals_would_overflow(&proposals, &large));
     assert_int_equal(vxc_proposals_add(&proposals, &large, NULL), 0);
     assert_true(vxc_proposals_would_overflow(&proposals, &small));
-    assert_true(vxc_proposals_close(&proposals, 1).size <= VXC_ENTRY_SIZE_MAX);
+    assert_true(vxc_proposals_close_entry(&proposals, 1).size <= VXC_ENTRY_SIZE_MAX);
     vxc_proposals_on_submitted(&proposals, 2, 2);
     assert_true(proposals.open.capacity < VXC_ENTRY_SIZE_TARGET); /* given back */
     vxc_proposals_deinit(&proposals);
@@ -183,7 +184,7 @@ static void the_number_of_commands_per_entry_is_limited(void **state)
         assert_int_equal(vxc_proposals_add(&proposals, &command, NULL), 0);
     }
     assert_true(vxc_proposals_would_overflow(&proposals, &command));
-    assert_int_equal(commands_in(vxc_proposals_close(&proposals, 1)), VXC_ENTRY_OPS_TARGET);
+    assert_int_equal(commands_in(vxc_proposals_close_entry(&proposals, 1)), VXC_ENTRY_OPS_TARGET);
     vxc_proposals_deinit(&proposals);
 }
 
@@ -200,7 +201,7 @@ static void the_number_of_pending_tiny_commands_is_limited(void **state)
     while ((rv = vxc_proposals_add(&proposals, &command, NULL)) == 0) {
         count++;
         if (vxc_proposals_would_overflow(&proposals, &command)) {
-            (void)vxc_proposals_close(&proposals, 1);
+            (void)vxc_proposals_close_entry(&proposals, 1);
             vxc_proposals_on_submitted(&proposals, index++, 2);
         }
     }
@@ -209,7 +210,7 @@ static void the_number_of_pending_tiny_commands_is_limited(void **state)
     assert_true(count > VXC_PROPOSALS_MAX / 2);
     assert_true(vxc_proposals_bytes(&proposals) <= VXC_LOG_UNCOMMITTED_MAX);
     for (uint64_t i = 2; i < index; i++) {
-        assert_true(vxc_proposals_is_oldest(&proposals, i, 2));
+        assert_true(vxc_proposals_is_oldest_entry(&proposals, i, 2));
         vxc_proposals_pop_applied(&proposals);
     }
     assert_int_equal(vxc_proposals_add(&proposals, &command, NULL), 0);
@@ -229,7 +230,7 @@ static void a_rejected_command_leaves_the_open_entry_unchanged(void **state)
     bytes = vxc_proposals_bytes(&proposals);
     assert_int_not_equal(vxc_proposals_add(&proposals, &bad, NULL), 0);
     assert_int_equal(vxc_proposals_bytes(&proposals), bytes);
-    assert_int_equal(commands_in(vxc_proposals_close(&proposals, 1)), 1);
+    assert_int_equal(commands_in(vxc_proposals_close_entry(&proposals, 1)), 1);
     vxc_proposals_deinit(&proposals);
 }
 

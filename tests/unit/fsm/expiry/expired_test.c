@@ -124,12 +124,12 @@ static void a_scan_skips_expired_rows_in_steps_and_sees_concurrent_writes(void *
     fill(h, "m", 5 * VXC_EXPIRY_SKIP_ROWS);
     fixture_pass_time(&h->f, TTL_MS);
     for (int step = 0; step <= 5; step++) {
-        assert_int_equal(vxc_fsm_scan_must_wait(h->f.fsm, &scan), step < 5);
+        assert_int_equal(vxc_fsm_scan_needs_more_turns(h->f.fsm, &scan), step < 5);
     }
-    before = vxc_fsm_work(h->f.fsm);
+    before = vxc_fsm_work_done(h->f.fsm);
     assert_int_equal(harness_ask(h, scan)->number, 0);
     assert_null(h->f.result.next.data);
-    assert_in_range(vxc_fsm_work(h->f.fsm) - before, 1, VXC_EXPIRY_SKIP_ROWS);
+    assert_in_range(vxc_fsm_work_done(h->f.fsm) - before, 1, VXC_EXPIRY_SKIP_ROWS);
     assert_int_equal(put(h, 0, "m", 7, 0), 0);
     assert_int_equal(harness_ask(h, scan)->number, 1);
 }
@@ -144,10 +144,10 @@ static void abandoned_scans_do_not_block_others(void **state)
     fill(h, "m", VXC_EXPIRY_SKIP_ROWS);
     fixture_pass_time(&h->f, TTL_MS);
     scan.key = vxc_slice(cursor, sizeof cursor);
-    for (; cursor[1] < VXC_SKIPS_MAX; cursor[1]++) {
-        assert_true(vxc_fsm_scan_must_wait(h->f.fsm, &scan));
+    for (; cursor[1] < VXC_SKIP_RANGES_MAX; cursor[1]++) {
+        assert_true(vxc_fsm_scan_needs_more_turns(h->f.fsm, &scan));
     }
-    while (vxc_fsm_scan_must_wait(h->f.fsm, &scan)) {
+    while (vxc_fsm_scan_needs_more_turns(h->f.fsm, &scan)) {
         assert_in_range(++calls, 1, 100000);
     }
     assert_true(calls > 1);
@@ -282,14 +282,14 @@ static void only_operations_that_need_the_expired_row_count_wait_for_it(void **s
     vxc_fsm_limit_work(fsm, WORK);
     assert_int_equal(put(h, 0, "m", 0, 0), 0);
     assert_false(vxc_fsm_is_paused(fsm));
-    assert_false(vxc_fsm_query_may_await_count(fsm, VXC_OP_MAP_GET));
-    assert_true(vxc_fsm_query_may_await_count(fsm, VXC_OP_MAP_SIZE));
+    assert_false(vxc_fsm_op_may_await_expired_count(fsm, VXC_OP_MAP_GET));
+    assert_true(vxc_fsm_op_may_await_expired_count(fsm, VXC_OP_MAP_SIZE));
     (void)harness_run(h, fixture_command(VXC_OP_MAP_CLEAR, "m", NULL, NULL));
     do {
-        const uint64_t before = vxc_fsm_work(fsm);
+        const uint64_t before = vxc_fsm_work_done(fsm);
 
-        assert_int_equal(vxc_fsm_continue(fsm, &err), 0);
-        assert_in_range(vxc_fsm_work(fsm) - before, 1, WORK);
+        assert_int_equal(vxc_fsm_resume_entry(fsm, &err), 0);
+        assert_in_range(vxc_fsm_work_done(fsm) - before, 1, WORK);
     } while (vxc_fsm_is_paused(fsm));
     assert_int_equal(h->f.result.number, 1);
 }
@@ -308,7 +308,8 @@ static void counting_expired_rows_beyond_the_memory_limit_continues_on_demand(vo
     fixture_pass_time(&h->f, TTL_MS);
     vxc_fsm_limit_work(h->f.fsm, 1000);
     assert_in_range(backlog(h), MAPS / 2, MAPS - 1);
-    assert_true(vxc_fsm_query_awaits_count(h->f.fsm, &(struct vxc_command){.op = VXC_OP_MAP_LIST}));
+    assert_true(
+        vxc_fsm_query_awaits_expired_count(h->f.fsm, &(struct vxc_command){.op = VXC_OP_MAP_LIST}));
     assert_int_equal(backlog(h), MAPS);
 }
 

@@ -119,11 +119,11 @@ static void only_reads_of_overdue_entries_are_flagged_as_late(void **state)
     const struct vxc_command other = fixture_command(VXC_OP_MAP_SIZE, "other", NULL, NULL);
 
     (void)begin_backlog(h, false);
-    assert_false(vxc_fsm_is_overdue(h->f.fsm, h->f.stamp_ms));
-    assert_true(vxc_fsm_query_is_late(h->f.fsm, &late, h->f.stamp_ms));
-    assert_true(vxc_fsm_query_is_late(h->f.fsm, &size, h->f.stamp_ms));
-    assert_false(vxc_fsm_query_is_late(h->f.fsm, &gone, h->f.stamp_ms));
-    assert_false(vxc_fsm_query_is_late(h->f.fsm, &other, h->f.stamp_ms));
+    assert_false(vxc_fsm_has_overdue_deadline(h->f.fsm, h->f.stamp_ms));
+    assert_true(vxc_fsm_query_sees_overdue_entry(h->f.fsm, &late, h->f.stamp_ms));
+    assert_true(vxc_fsm_query_sees_overdue_entry(h->f.fsm, &size, h->f.stamp_ms));
+    assert_false(vxc_fsm_query_sees_overdue_entry(h->f.fsm, &gone, h->f.stamp_ms));
+    assert_false(vxc_fsm_query_sees_overdue_entry(h->f.fsm, &other, h->f.stamp_ms));
 }
 
 static void a_write_first_sends_the_overdue_expiry_event_of_its_key(void **state)
@@ -145,8 +145,8 @@ static void the_size_of_a_small_map_does_not_wait_for_the_expired_row_count(void
     const struct vxc_command size = fixture_command(VXC_OP_MAP_SIZE, "other", NULL, NULL);
 
     (void)begin_backlog(h, false);
-    assert_true(vxc_fsm_query_may_await_count(h->f.fsm, size.op));
-    assert_false(vxc_fsm_query_awaits_count(h->f.fsm, &size));
+    assert_true(vxc_fsm_op_may_await_expired_count(h->f.fsm, size.op));
+    assert_false(vxc_fsm_query_awaits_expired_count(h->f.fsm, &size));
     assert_int_equal(harness_ask(h, size)->number, 0);
 }
 

@@ -13,13 +13,13 @@ enum { LIMIT = 20, MANY = 5 * LIMIT };
 static void restart(struct harness *h)
 {
     harness_restart(h);
-    vxc_fsm_limit_removal(h->f.fsm, LIMIT);
+    vxc_fsm_set_removal_items_max(h->f.fsm, LIMIT);
 }
 
 static int setup(void **state)
 {
     (void)harness_setup(state);
-    vxc_fsm_limit_removal(((struct harness *)*state)->f.fsm, LIMIT);
+    vxc_fsm_set_removal_items_max(((struct harness *)*state)->f.fsm, LIMIT);
     return 0;
 }
 
@@ -172,8 +172,8 @@ static void a_listing_skips_marked_objects_in_steps(void **state)
     fill_names(h, "a", 3 * VXC_EXPIRY_SKIP_ROWS);
     fill_names(h, "b", 1);
     start(h, open_session(h, "c"), "a*");
-    assert_true(vxc_fsm_scan_may_wait(h->f.fsm, VXC_OP_MAP_LIST));
-    while (vxc_fsm_scan_must_wait(h->f.fsm, &list)) {
+    assert_true(vxc_fsm_scan_may_need_more_turns(h->f.fsm, VXC_OP_MAP_LIST));
+    while (vxc_fsm_scan_needs_more_turns(h->f.fsm, &list)) {
         turns++;
     }
     assert_in_range(turns, 2, 3);
@@ -412,7 +412,7 @@ static void marked_events_are_not_replayed_to_a_later_watch(void **state)
 
 static const char *large_data(void)
 {
-    static char data[VXC_ADDRESS_VIEW_SIZE_MAX / MANY - 100];
+    static char data[VXC_ADDRESS_LIST_SIZE_MAX / MANY - 100];
 
     return memset(data, 'd', sizeof data - 1);
 }
@@ -477,8 +477,8 @@ static void the_node_list_of_a_join_omits_marked_nodes(void **state)
     (void)close_session(h, open_large(h, "old"));
     const uint64_t epoch = (uint64_t)join(h, open_session(h, "c"), "new", NULL)->number;
 
-    assert_string_equal(joined(vxc_fsm_members_at(h->f.fsm, 0, epoch, &list), ids, sizeof ids),
-                        "new");
+    assert_string_equal(
+        joined(vxc_fsm_node_ids_at_epoch(h->f.fsm, 0, epoch, &list), ids, sizeof ids), "new");
     vxc_buffer_free(&list);
 }
 
@@ -491,7 +491,7 @@ static void a_lock_with_only_marked_waiters_is_free(void **state)
         (void)acquire(h, crowd, "l", i, -1);
     }
     (void)close_session(h, crowd);
-    vxc_fsm_limit_removal(h->f.fsm, VXC_REMOVAL_ITEMS_PER_ENTRY);
+    vxc_fsm_set_removal_items_max(h->f.fsm, VXC_REMOVAL_ITEMS_PER_ENTRY);
     assert_true(acquire(h, open_session(h, "next"), "l", 1, 0)->found);
 }
 

@@ -133,7 +133,7 @@ static bool never(void *data, uint64_t session)
     return false;
 }
 
-static enum vxc_presence presence_after_restart(struct harness *h)
+static enum vxc_node_presence presence_after_restart(struct harness *h)
 {
     harness_restart(h);
     return vxc_fsm_node_presence(h->f.fsm, 0, never, NULL);
@@ -190,13 +190,13 @@ static void no_read_sees_a_partial_ephemeral_cleanup(void **state)
         }
     }
     vxc_fsm_limit_work(h->f.fsm, WORK);
-    const uint64_t work_before = vxc_fsm_work(h->f.fsm);
+    const uint64_t work_before = vxc_fsm_work_done(h->f.fsm);
 
     (void)start(h, session, "n", "*");
     for (; vxc_fsm_is_paused(h->f.fsm); pauses++) {
         assert_false(vxc_fsm_can_read(h->f.fsm, true));
         vxc_table_end_turn(h->f.table);
-        assert_int_equal(vxc_fsm_continue(h->f.fsm, NULL), 0);
+        assert_int_equal(vxc_fsm_resume_entry(h->f.fsm, NULL), 0);
     }
     if (fixture_format >= VXC_FORMAT_MARKS) {
         assert_in_range(h->f.result.token, 1, OBJECTS);
@@ -204,7 +204,7 @@ static void no_read_sees_a_partial_ephemeral_cleanup(void **state)
         fixture_reclaim(&h->f);
     } else {
         assert_true(pauses >= 10);
-        assert_in_range(vxc_fsm_work(h->f.fsm) - work_before, OBJECTS, 20 * KINDS * OBJECTS);
+        assert_in_range(vxc_fsm_work_done(h->f.fsm) - work_before, OBJECTS, 20 * KINDS * OBJECTS);
         assert_int_equal(h->f.result.token, KINDS * OBJECTS);
     }
     assert_int_equal(vxc_fsm_quota_used(h->f.fsm), 0);

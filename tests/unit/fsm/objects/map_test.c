@@ -245,9 +245,9 @@ static void a_hash_collision_of_long_keys_is_rejected(void **state)
     (void)put(f, key, "1", 0);
     /* Nobody knows two such keys: forge the row of one under the hash of the other. */
     vxc_row_key_begin(&row);
-    vxc_row_key_u64(&row, 1);
-    vxc_row_key_u64(&row, 1);
-    vxc_row_key_user(&row, text(other));
+    vxc_row_key_append_u64(&row, 1);
+    vxc_row_key_append_u64(&row, 1);
+    vxc_row_key_append_user_key(&row, text(other));
     vxc_store_u32(head + 9, 500);
     vxc_table_put(f->table, VXC_DB_MAPS, vxc_row_key_slice(&row), vxc_slice(head, sizeof head),
                   text(key));

@@ -194,7 +194,7 @@ static void a_queued_event_of_a_removed_namespace_is_skipped(void **state)
     const struct vxc_event event = {.namespace_id = ensure(h, "shop"), .kind = VXC_WATCH_MEMBERS};
 
     assert_true(remove_namespace(h, "shop")->found);
-    assert_true(vxc_member_list_is_superseded(h->f.fsm, &event, 1));
+    assert_true(vxc_should_skip_stale_member_list(h->f.fsm, &event, 1));
 }
 
 #define test(name) cmocka_unit_test_setup_teardown(name, harness_setup, harness_teardown)

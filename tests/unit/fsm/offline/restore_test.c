@@ -202,7 +202,7 @@ static void restore_remembers_the_voting_sites(void **state)
     assert_int_equal(intended->voters, 0);
     assert_int_equal(intended->site_count, vxc_fsm_format(h->f.fsm) >= VXC_FORMAT_SITES ? 2 : 0);
     if (intended->site_count > 0) {
-        assert_int_equal(intended->sites[vxc_intended_find_site(intended, "b")].voters, 2);
+        assert_int_equal(intended->sites[vxc_intended_topology_find_site(intended, "b")].voters, 2);
     }
 }
 
@@ -213,9 +213,9 @@ static void restore_discards_an_intended_topology_older_than_the_voters(void **s
     struct vxc_intended_topology stale = {.voters = 2};
     struct vxc_buffer value = {0};
 
-    vxc_intended_add_voter(&stale, "x");
-    vxc_intended_add_voter(&stale, "y");
-    assert_int_equal(vxc_intended_encode(&stale, &value), 0);
+    vxc_intended_topology_add_voter(&stale, "x");
+    vxc_intended_topology_add_voter(&stale, "y");
+    assert_int_equal(vxc_intended_topology_encode(&stale, &value), 0);
     (void)harness_run(
         h, (struct vxc_command){.op = VXC_OP_TOPOLOGY_SET, .value = vxc_buffer_slice(&value)});
     vxc_buffer_free(&value);

@@ -38,7 +38,7 @@ static void nodes_are_listed_in_join_order(void **state)
     assert_true(join(h, first, "zeta", "i1")->found);
     assert_int_equal(h->f.result.number, 1);
     assert_int_equal(join(h, second, "alpha", "i2")->number, 2);
-    assert_string_equal(joined(vxc_fsm_members_at(h->f.fsm, 0, 2, &list), out, sizeof out),
+    assert_string_equal(joined(vxc_fsm_node_ids_at_epoch(h->f.fsm, 0, 2, &list), out, sizeof out),
                         "zeta alpha");
     vxc_buffer_free(&list);
     assert_string_equal(members(h), "zeta i1 alpha i2");

@@ -168,10 +168,10 @@ static void an_upgrade_to_an_unknown_format_requires_a_newer_release(void **stat
 /* The work of a command, without that of building views for the harness. */
 static uint64_t work_of(struct harness *h, uint64_t session, struct vxc_command command)
 {
-    const uint64_t before = vxc_fsm_work(h->f.fsm);
+    const uint64_t before = vxc_fsm_work_done(h->f.fsm);
 
     assert_int_equal(run_as(h, session, command)->code, 0);
-    return vxc_fsm_work(h->f.fsm) - before;
+    return vxc_fsm_work_done(h->f.fsm) - before;
 }
 
 static void ignore_events(struct harness *h)
@@ -254,20 +254,20 @@ enum { WORK = 500, STEP_WORK_MAX = 2000, ITEMS = 3000 }; /* a step can copy a ba
 static unsigned run_in_slices(struct harness *h, uint64_t session, struct vxc_command command)
 {
     struct vxc_fsm *fsm = h->f.fsm;
-    uint64_t before = vxc_fsm_work(fsm);
+    uint64_t before = vxc_fsm_work_done(fsm);
     unsigned slices = 1;
 
     vxc_fsm_limit_work(fsm, WORK);
     h->f.result.code = VXC_EUNKNOWN;
     (void)run_as(h, session, command);
     for (; vxc_fsm_is_paused(fsm); slices++) {
-        assert_in_range(vxc_fsm_work(fsm) - before, WORK, WORK + STEP_WORK_MAX);
+        assert_in_range(vxc_fsm_work_done(fsm) - before, WORK, WORK + STEP_WORK_MAX);
         assert_int_equal(h->f.result.code, VXC_EUNKNOWN);
         assert_false(vxc_fsm_can_read(fsm, false));
         assert_true(vxc_fsm_can_read(fsm, true));
         vxc_table_end_turn(h->f.table);
-        before = vxc_fsm_work(fsm);
-        assert_int_equal(vxc_fsm_continue(fsm, NULL), 0);
+        before = vxc_fsm_work_done(fsm);
+        assert_int_equal(vxc_fsm_resume_entry(fsm, NULL), 0);
     }
     assert_int_equal(h->f.result.code, 0);
     assert_int_equal(h->f.result.index, h->f.index - 1);

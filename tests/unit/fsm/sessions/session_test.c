@@ -34,7 +34,7 @@ static void the_process_info_of_a_session_survives_a_restart(void **state)
     const uint64_t id = harness_run(h, open)->token;
 
     harness_restart(h);
-    assert_slice_is(vxc_session_process(vxc_session_find(h->f.fsm, id)), "process");
+    assert_slice_is(vxc_session_client_process(vxc_session_find(h->f.fsm, id)), "process");
 }
 
 static void open_refuses_bad_secrets_and_timeouts(void **state)
@@ -277,7 +277,7 @@ static void the_reply_window_agrees_with_a_naive_model(void **state)
         if (rv == 0) {
             vxc_reply_window_remember(&window, sequence, (uint64_t)step + 1, OP, &result);
         } else if (rand() % 4 == 0) {
-            assert_true(vxc_reply_window_amend(&window, sequence, &result));
+            assert_true(vxc_reply_window_replace_result(&window, sequence, &result));
         } else {
             continue;
         }

@@ -152,7 +152,7 @@ static void measuring_a_large_namespace_pauses(void **state)
     for (; vxc_fsm_is_paused(h->f.fsm); pauses++) {
         assert_true(vxc_fsm_can_read(h->f.fsm, true));
         vxc_table_end_turn(h->f.table);
-        assert_int_equal(vxc_fsm_continue(h->f.fsm, NULL), 0);
+        assert_int_equal(vxc_fsm_resume_entry(h->f.fsm, NULL), 0);
     }
     assert_true(pauses >= 3);
     assert_int_equal(h->f.result.number, COUNTERS * (ITEM + 4 + 8));
@@ -178,7 +178,7 @@ static void deadlines_of_cleared_maps_do_not_accumulate(void **state)
         assert_in_range(h->f.fsm->deadline_count, 1, 256);
     }
     fixture_pass_time(&h->f, 1000000);
-    while (vxc_fsm_has_expired(h->f.fsm)) {
+    while (vxc_fsm_has_expired_rows(h->f.fsm)) {
         fixture_pass_time(&h->f, 0);
     }
     assert_int_equal(count_rows(h, VXC_DB_DEADLINES, ""), 0);

@@ -167,7 +167,7 @@ static void invalid_user_definitions_are_rejected(void **state)
     struct harness *h = *state;
     struct wanted w = {{0}, {0}, {0}, {0}};
     char name[VXC_USER_NAME_SIZE_MAX + 2];
-    const uint64_t changes = vxc_fsm_user_changes(h->f.fsm);
+    const uint64_t changes = vxc_fsm_user_change_count(h->f.fsm);
 
     assert_int_equal(set(h, "", 0, &w), VXC_EINVAL);
     assert_int_equal(set(h, "two words", 0, &w), VXC_EINVAL);
@@ -196,7 +196,7 @@ static void invalid_user_definitions_are_rejected(void **state)
     assert_int_equal(
         harness_run(h, (struct vxc_command){.op = VXC_OP_USER_SET, .name = text("a")})->code,
         VXC_EINVAL);
-    assert_true(vxc_fsm_user_changes(h->f.fsm) == changes);
+    assert_true(vxc_fsm_user_change_count(h->f.fsm) == changes);
 }
 
 static void the_number_of_users_is_limited(void **state)

@@ -314,13 +314,13 @@ static void repeated_hellos_and_resumes_do_not_scan_the_session_again(void **sta
     while (m.registration_add.seq++ < REGISTRATIONS) {
         expect_write(&c, &m);
     }
-    work = vxc_fsm_work(w->state.fsm);
+    work = vxc_fsm_work_done(w->state.fsm);
     expect_resumed(&c, reconnect(&c, &s), 0, false);
-    assert_true(vxc_fsm_work(w->state.fsm) - work >= REGISTRATIONS);
-    work = vxc_fsm_work(w->state.fsm);
+    assert_true(vxc_fsm_work_done(w->state.fsm) - work >= REGISTRATIONS);
+    work = vxc_fsm_work_done(w->state.fsm);
     say_hello(&c, "shop", TOKEN);
     expect_resumed(&c, reconnect(&c, &s), 0, false);
-    assert_true(vxc_fsm_work(w->state.fsm) - work < REGISTRATIONS);
+    assert_true(vxc_fsm_work_done(w->state.fsm) - work < REGISTRATIONS);
     client_close(&c);
 }
 

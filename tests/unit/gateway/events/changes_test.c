@@ -23,8 +23,8 @@ struct watcher {
 };
 
 /* A NULL key watches the whole map. */
-static void watch_map(struct world *w, struct watcher *watcher, enum vxc_watch_detail detail,
-                      struct vxc_slice map, const char *key)
+static void watch_map(struct world *w, struct watcher *watcher,
+                      enum vxc_watch_old_value_mode detail, struct vxc_slice map, const char *key)
 {
     const struct vxc_opt_bytes only = {.present = key != NULL, .bytes = text(key)};
     struct vxc_message m =
@@ -49,7 +49,7 @@ static void watch_map(struct world *w, struct watcher *watcher, enum vxc_watch_d
     watcher->opened_index = m.number_reply.index;
 }
 
-static void watch(struct world *w, struct watcher *watcher, enum vxc_watch_detail detail)
+static void watch(struct world *w, struct watcher *watcher, enum vxc_watch_old_value_mode detail)
 {
     watch_map(w, watcher, detail, text("m"), NULL);
 }

@@ -126,7 +126,7 @@ static void a_session_has_no_process_info_in_an_older_format(void **state)
     enter_as(w, &app, "", "shop.jar");
     const uint64_t session = client_open_session(&app).session;
 
-    assert_int_equal(vxc_session_process(vxc_session_find(w->state.fsm, session)).size, 0);
+    assert_int_equal(vxc_session_client_process(vxc_session_find(w->state.fsm, session)).size, 0);
     client_close(&app);
 }
 
@@ -327,10 +327,10 @@ static void awaited_locks_are_found_without_reading_the_others(void **state)
     for (unsigned i = 0; i < 100; i++) {
         acquire(w, "shop", second, "order-1999");
     }
-    const uint64_t work = vxc_fsm_work(w->state.fsm);
+    const uint64_t work = vxc_fsm_work_done(w->state.fsm);
     struct vxc_msg_page_reply page = page_of(&holder, search(2, 0, ""));
 
-    assert_in_range(vxc_fsm_work(w->state.fsm) - work, 1, 200);
+    assert_in_range(vxc_fsm_work_done(w->state.fsm) - work, 1, 200);
     assert_int_equal(page.rows.count, 1);
     assert_false(page.next.present);
     struct vxc_msg_lock_info lock = next_record(&page.rows, VXC_KIND_LOCK_INFO).lock_info;
@@ -548,11 +548,11 @@ static void a_prefix_bounds_the_work_of_a_page(void **state)
         put(w, "", VXC_OP_MULTIMAP_PUT, "m", key);
     }
     enter(w, &c, "", "");
-    const uint64_t work = vxc_fsm_work(w->state.fsm);
+    const uint64_t work = vxc_fsm_work_done(w->state.fsm);
 
     map.map_scan = (struct vxc_msg_map_scan){.map = text("m"), .what = 1, .prefix = text("05000")};
     assert_string_equal(keys_of(&c, &map, &map.map_scan.cursor, &pages), "05000 ");
-    assert_in_range(vxc_fsm_work(w->state.fsm) - work, 1, 100);
+    assert_in_range(vxc_fsm_work_done(w->state.fsm) - work, 1, 100);
     multimap.multimap_scan =
         (struct vxc_msg_multimap_scan){.multimap = text("m"), .what = 3, .prefix = text("1")};
     assert_string_equal(keys_of(&c, &multimap, &multimap.multimap_scan.cursor, &pages), "10000 ");

@@ -402,7 +402,7 @@ static void a_write_waits_while_marked_rows_fill_its_namespace(void **state)
     unsigned value[1000] = {0};
     struct client c;
 
-    vxc_fsm_limit_removal(w->state.fsm, 1);
+    vxc_fsm_set_removal_items_max(w->state.fsm, 1);
     client_open(w, &c);
     put.value = vxc_slice(value, sizeof value);
     for (value[0] = 0; value[0] < 100; value[0]++) {

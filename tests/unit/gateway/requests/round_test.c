@@ -103,7 +103,7 @@ static void a_read_evaluated_early_is_rejected_if_its_round_fails(void **state)
     ids[2] = get(&c, "k");
     world_commit(w);
     client_expect_nothing(&c);
-    vxc_gateway_on_reads(w->gateway, 1, VXC_ENOTPRIMARY);
+    vxc_gateway_on_read_round(w->gateway, 1, VXC_ENOTPRIMARY);
     world_settle(w);
     client_expect_error(&c, ids[0], VXC_ENOTPRIMARY, "not the primary");
     client_expect(&c, ids[1], VXC_KIND_VALUE_REPLY,
@@ -222,7 +222,7 @@ static void a_failed_quorum_round_rejects_only_its_own_reads(void **state)
     first = get(&c, "k");
     w->replica.round = 2;
     second = get(&c, "k");
-    vxc_gateway_on_reads(w->gateway, 1, VXC_ENOTPRIMARY);
+    vxc_gateway_on_read_round(w->gateway, 1, VXC_ENOTPRIMARY);
     world_settle(w);
     client_expect_error(&c, first, VXC_ENOTPRIMARY, "not the primary");
     client_expect_nothing(&c);

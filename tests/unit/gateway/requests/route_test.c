@@ -55,10 +55,10 @@ static void every_request_schema_is_consistent_with_its_operation(void **state)
         const char *fault = NULL;
 
         if (!vxc_message_is_request(schema->kind)) {
-            assert_int_equal(vxc_route(&m, &scratch, &c, &text), VXC_EKIND);
+            assert_int_equal(vxc_route_to_command(&m, &scratch, &c, &text), VXC_EKIND);
             continue;
         }
-        if (vxc_route(&m, &scratch, &c, &text) != 0 || reply == 0) {
+        if (vxc_route_to_command(&m, &scratch, &c, &text) != 0 || reply == 0) {
             fault = "has no command or no reply";
         } else if (schema->permission == 0) {
             fault = "has no permission";
@@ -91,10 +91,11 @@ static void the_first_field_of_an_object_request_is_the_object_name(void **state
         struct vxc_command c;
         const char *text = NULL;
 
-        if ((vxc_op_is_on_data(op) || vxc_op_info(op)->object == VXC_OBJECT_LOCK) &&
+        if ((vxc_op_is_on_collection_or_counter(op) ||
+             vxc_op_info(op)->object == VXC_OBJECT_LOCK) &&
             schema->fields_count > 0 && schema->fields[0].type == VXC_TYPE_BYTES) {
             memcpy((char *)&m.join + schema->fields[0].offset, &first, sizeof first);
-            assert_int_equal(vxc_route(&m, NULL, &c, &text), 0);
+            assert_int_equal(vxc_route_to_command(&m, NULL, &c, &text), 0);
             if (!vxc_slice_equal(c.name, first)) {
                 fail_msg("%s does not begin with the name", schema->name);
             }
@@ -114,7 +115,7 @@ static void request_fields_are_mapped_to_the_command_fields(void **state)
     m.map_replace_if.expected = vxc_slice_of_string("old");
     m.map_replace_if.value = vxc_slice_of_string("new");
     m.map_replace_if.ttl_ms = 5;
-    assert_int_equal(vxc_route(&m, NULL, &c, &text), 0);
+    assert_int_equal(vxc_route_to_command(&m, NULL, &c, &text), 0);
     assert_int_equal(c.op, VXC_OP_MAP_REPLACE_IF);
     assert_true(vxc_slice_equal(c.name, vxc_slice_of_string("m")));
     assert_true(vxc_slice_equal(c.key, vxc_slice_of_string("k")));
@@ -130,17 +131,17 @@ static void out_of_range_fields_are_rejected_with_an_error_message(void **state)
     const char *text = NULL;
 
     (void)state;
-    assert_int_equal(vxc_route(&m, NULL, &c, &text), VXC_EINVAL);
+    assert_int_equal(vxc_route_to_command(&m, NULL, &c, &text), VXC_EINVAL);
     assert_non_null(text);
     m = vxc_message_of(VXC_KIND_WATCH_ADD);
     m.watch_add.kind = 99;
-    assert_int_equal(vxc_route(&m, NULL, &c, &text), VXC_EINVAL);
+    assert_int_equal(vxc_route_to_command(&m, NULL, &c, &text), VXC_EINVAL);
     m = vxc_message_of(VXC_KIND_MAP_PUT);
     m.map_put.ttl_ms = UINT64_MAX;
-    assert_int_equal(vxc_route(&m, NULL, &c, &text), VXC_EINVAL);
+    assert_int_equal(vxc_route_to_command(&m, NULL, &c, &text), VXC_EINVAL);
     m = vxc_message_of(VXC_KIND_LOCK_ACQUIRE);
     m.lock_acquire.wait_ms = -2;
-    assert_int_equal(vxc_route(&m, NULL, &c, &text), VXC_EINVAL);
+    assert_int_equal(vxc_route_to_command(&m, NULL, &c, &text), VXC_EINVAL);
 }
 
 static void transactions_take_data_operations_only(void **state)
@@ -158,10 +159,10 @@ static void transactions_take_data_operations_only(void **state)
     assert_int_equal(vxc_buffer_put_u16(&list, op.kind), 0);
     assert_int_equal(vxc_buffer_put_bytes(&list, vxc_buffer_slice(&payload)), 0);
     m.transaction.then_operations = (struct vxc_list){.count = 1, .raw = vxc_buffer_slice(&list)};
-    assert_int_equal(vxc_route(&m, &scratch, &c, &text), VXC_EINVAL);
+    assert_int_equal(vxc_route_to_command(&m, &scratch, &c, &text), VXC_EINVAL);
     assert_non_null(text);
     m.transaction.then_operations.count = VXC_TRANSACTION_OPS_MAX + 1;
-    assert_int_equal(vxc_route(&m, &scratch, &c, &text), VXC_ETOOBIG);
+    assert_int_equal(vxc_route_to_command(&m, &scratch, &c, &text), VXC_ETOOBIG);
     vxc_buffer_free(&payload);
     vxc_buffer_free(&list);
     vxc_buffer_free(&scratch);
@@ -181,7 +182,7 @@ static void only_data_writes_can_be_fenced_and_they_keep_their_write_class(void 
                                    vxc_message_is_request(kind) && !vxc_message_is_read(kind);
 
         m.fenced_write.write = list_of(kind, raw);
-        assert_int_equal(vxc_route(&m, NULL, &c, &text), is_data_write ? 0 : VXC_EINVAL);
+        assert_int_equal(vxc_route_to_command(&m, NULL, &c, &text), is_data_write ? 0 : VXC_EINVAL);
         if (is_data_write) {
             assert_int_equal(c.op, vxc_message_op(kind));
             assert_int_equal(c.fence.token, 1);
@@ -192,7 +193,7 @@ static void only_data_writes_can_be_fenced_and_they_keep_their_write_class(void 
     }
     m = plain(VXC_KIND_FENCED_WRITE);
     m.fenced_write.token = 0;
-    assert_int_equal(vxc_route(&m, NULL, &c, &text), VXC_EINVAL);
+    assert_int_equal(vxc_route_to_command(&m, NULL, &c, &text), VXC_EINVAL);
 }
 
 static void the_format_is_also_checked_inside_a_transaction(void **state)
@@ -203,13 +204,14 @@ static void the_format_is_also_checked_inside_a_transaction(void **state)
 
     (void)state;
     m.transaction.then_operations = list_of(VXC_KIND_MAP_PUT, raw[0]);
-    assert_null(vxc_route_format_error(&m, VXC_FORMAT_LISTS));
+    assert_null(vxc_route_state_format_error(&m, VXC_FORMAT_LISTS));
     m.transaction.else_operations = list_of(VXC_KIND_LIMIT_SET, raw[1]);
-    assert_non_null(strstr(vxc_route_format_error(&m, VXC_FORMAT_DELTAS), "state format 3"));
-    assert_null(vxc_route_format_error(&m, VXC_FORMAT_ACCESS));
+    assert_non_null(strstr(vxc_route_state_format_error(&m, VXC_FORMAT_DELTAS), "state format 3"));
+    assert_null(vxc_route_state_format_error(&m, VXC_FORMAT_ACCESS));
     m.transaction.compares = (struct vxc_list){1, vxc_slice(on_lock, sizeof on_lock)};
-    assert_non_null(strstr(vxc_route_format_error(&m, VXC_FORMAT_FENCES - 1), "state format 6"));
-    assert_null(vxc_route_format_error(&m, VXC_FORMAT_FENCES));
+    assert_non_null(
+        strstr(vxc_route_state_format_error(&m, VXC_FORMAT_FENCES - 1), "state format 6"));
+    assert_null(vxc_route_state_format_error(&m, VXC_FORMAT_FENCES));
 }
 
 static enum vxc_write_class class_of_sync(const struct vxc_sync_operation *operations, size_t count)
@@ -225,7 +227,7 @@ static enum vxc_write_class class_of_sync(const struct vxc_sync_operation *opera
         assert_int_equal(vxc_sync_encode(&operations[i], &raw), 0);
     }
     sync.operations = (struct vxc_list){(uint32_t)count, vxc_buffer_slice(&raw)};
-    assert_int_equal(vxc_sync_route(&gateway, &sync, &c, &text), 0);
+    assert_int_equal(vxc_state_sync_to_command(&gateway, &sync, &c, &text), 0);
     write_class = vxc_write_class_of(&c);
     vxc_buffer_free(&gateway.scratch);
     vxc_buffer_free(&raw);

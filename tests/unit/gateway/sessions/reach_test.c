@@ -33,7 +33,7 @@ __typeof__(vxc_conn_has_backpressure) __wrap_vxc_conn_has_backpressure;
 __typeof__(vxc_conn_is_stalled) __wrap_vxc_conn_is_stalled;
 __typeof__(vxc_replica_is_primary) __wrap_vxc_replica_is_primary;
 __typeof__(vxc_replica_status) __wrap_vxc_replica_status;
-__typeof__(vxc_replica_note_clients) __wrap_vxc_replica_note_clients;
+__typeof__(vxc_replica_set_client_counts) __wrap_vxc_replica_set_client_counts;
 
 bool __wrap_vxc_conn_is_local(const struct vxc_conn *conn)
 {
@@ -66,7 +66,7 @@ void __wrap_vxc_replica_status(struct vxc_replica *r, struct vxc_replica_status 
     status->term = r->term;
 }
 
-void __wrap_vxc_replica_note_clients(struct vxc_replica *r, uint32_t served, uint32_t stranded)
+void __wrap_vxc_replica_set_client_counts(struct vxc_replica *r, uint32_t served, uint32_t stranded)
 {
     r->served = served;
     r->stranded = stranded;
@@ -93,21 +93,22 @@ static int setup(void **state)
 
 static void hello(struct world *w, size_t index, uint64_t process_id, uint64_t term)
 {
-    vxc_reach_on_hello(&w->callers[index],
-                       &(struct vxc_msg_hello){.process_id = process_id, .unreachable_term = term});
+    vxc_reachability_on_hello(
+        &w->callers[index],
+        &(struct vxc_msg_hello){.process_id = process_id, .unreachable_term = term});
 }
 
 static void request(struct world *w, size_t index, uint16_t kind)
 {
     w->gateway.leading = w->replica.is_primary = true;
-    vxc_reach_on_request(&w->callers[index], kind);
+    vxc_reachability_on_request(&w->callers[index], kind);
 }
 
 static void expect_after(struct world *w, uint64_t ms, uint32_t served, uint32_t stranded)
 {
     w->now_ms += ms;
     w->gateway.turn_us = 0;
-    w->wait_ms = vxc_reach_turn(&w->gateway);
+    w->wait_ms = vxc_reachability_turn(&w->gateway);
     assert_int_equal(w->replica.served, served);
     assert_int_equal(w->replica.stranded, stranded);
 }
@@ -133,7 +134,7 @@ static void successive_short_lived_processes_count_as_one_stranded_client(void *
     for (size_t i = 0; i < 5; i++) {
         hello(w, i, 1 + i, TERM);
         expect_after(w, STEP_MS, 0, 1);
-        vxc_reach_forget(&w->callers[i]);
+        vxc_reachability_forget_caller(&w->callers[i]);
     }
     expect_after(w, STEP_MS, 0, 0);
 }

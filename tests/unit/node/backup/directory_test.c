@@ -60,10 +60,10 @@ static void the_newest_backup_excludes_truncated_foreign_and_future_files(void *
     save(&f, MONDAY + DAY, 3, names[2]);
     f.writer.origin++;
     save(&f, MONDAY + 2 * HOUR, 4, names[3]);
-    assert_int_equal(vxc_backup_dir_newest(&f.dir, MONDAY + DAY, &newest, &f.err), 0);
+    assert_int_equal(vxc_backup_dir_find_newest(&f.dir, MONDAY + DAY, &newest, &f.err), 0);
     assert_string_equal(newest.name, names[2]);
     assert_int_equal(newest.node_id, NODE_ID);
-    assert_int_equal(vxc_backup_dir_newest(&f.dir, MONDAY + 3 * HOUR, &newest, &f.err), 0);
+    assert_int_equal(vxc_backup_dir_find_newest(&f.dir, MONDAY + 3 * HOUR, &newest, &f.err), 0);
     assert_string_equal(newest.name, names[0]);
     deinit(&f);
 }

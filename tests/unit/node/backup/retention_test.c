@@ -62,7 +62,7 @@ static const char *survivors(const struct scene *s)
     static char text[FILES_MAX + 1];
 
     for (size_t i = 0; i < s->count; i++) {
-        text[i] = vxc_backup_dir_has(&s->f.dir, s->names[i]) ? 'x' : '.';
+        text[i] = vxc_backup_dir_has_file(&s->f.dir, s->names[i]) ? 'x' : '.';
     }
     text[s->count] = '\0';
     return text;
@@ -170,8 +170,8 @@ static void backups_of_all_members_count_and_those_of_other_clusters_stay(void *
     add_hourly(s, 1);
     s->f.writer = own;
     s->f.writer.node_id++;
-    s->f.writer.origin = vxc_snapshot_origin(99);
-    assert_int_equal(vxc_backup_history_add(&s->f.history, NODE_ID + 1, 99), 0);
+    s->f.writer.origin = vxc_snapshot_origin_from_incarnation(99);
+    assert_int_equal(vxc_backup_history_add_member(&s->f.history, NODE_ID + 1, 99), 0);
     add_hourly(s, 2);
     s->f.writer = own;
     add_hourly(s, 1);
@@ -185,7 +185,7 @@ static void files_without_an_origin_expire_unless_the_cluster_was_restored(void 
     s->f.writer.origin = 0;
     add_hourly(s, 2);
     truncate_backup(&s->f, s->names[1]);
-    s->f.writer.origin = vxc_snapshot_origin(INCARNATION);
+    s->f.writer.origin = vxc_snapshot_origin_from_incarnation(INCARNATION);
     add_hourly(s, 3);
     s->f.history.is_restored = true;
     assert_string_equal(apply(s), "xx.xx");
@@ -247,7 +247,7 @@ static const char *free_files(struct scene *s, uint64_t count)
 {
     struct vxc_backup_file newest;
 
-    assert_int_equal(vxc_backup_dir_newest(&s->f.dir, UINT64_MAX, &newest, &s->f.err), 0);
+    assert_int_equal(vxc_backup_dir_find_newest(&s->f.dir, UINT64_MAX, &newest, &s->f.err), 0);
     return free_space(s, count * newest.bytes - newest.bytes / 2);
 }
 

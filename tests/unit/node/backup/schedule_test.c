@@ -9,18 +9,18 @@
 
 enum { HOUR = 3600 * 1000, NOW = 500 * HOUR };
 
-static struct vxc_backup_schedule view_of(uint64_t newest_unix_ms)
+static struct vxc_backup_schedule_input view_of(uint64_t newest_unix_ms)
 {
-    return (struct vxc_backup_schedule){.every_ms = HOUR,
-                                        .now_unix_ms = NOW,
-                                        .newest_unix_ms = newest_unix_ms,
-                                        .waited_ms = 0,
-                                        .is_ready = true};
+    return (struct vxc_backup_schedule_input){.every_ms = HOUR,
+                                              .now_unix_ms = NOW,
+                                              .newest_unix_ms = newest_unix_ms,
+                                              .waited_ms = 0,
+                                              .is_ready = true};
 }
 
 static void the_first_backup_is_due_immediately(void **state)
 {
-    struct vxc_backup_schedule view = view_of(0);
+    struct vxc_backup_schedule_input view = view_of(0);
 
     (void)state;
     assert_int_equal(vxc_backup_schedule_wait_ms(&view), 0);
@@ -28,7 +28,7 @@ static void the_first_backup_is_due_immediately(void **state)
 
 static void the_next_backup_is_scheduled_from_the_age_of_the_newest(void **state)
 {
-    struct vxc_backup_schedule view = view_of(NOW - 10 * 60 * 1000);
+    struct vxc_backup_schedule_input view = view_of(NOW - 10 * 60 * 1000);
 
     (void)state;
     assert_int_equal(vxc_backup_schedule_wait_ms(&view), 50 * 60 * 1000);
@@ -38,7 +38,7 @@ static void the_next_backup_is_scheduled_from_the_age_of_the_newest(void **state
 
 static void other_members_take_over_a_missed_backup_with_staggered_delays(void **state)
 {
-    struct vxc_backup_schedule view = view_of(NOW - HOUR);
+    struct vxc_backup_schedule_input view = view_of(NOW - HOUR);
     uint64_t before = 0;
 
     (void)state;
@@ -59,7 +59,7 @@ static void other_members_take_over_a_missed_backup_with_staggered_delays(void *
 
 static void a_future_dated_backup_delays_the_next_by_one_interval_at_most(void **state)
 {
-    struct vxc_backup_schedule view = view_of(NOW + 24 * (uint64_t)HOUR);
+    struct vxc_backup_schedule_input view = view_of(NOW + 24 * (uint64_t)HOUR);
 
     (void)state;
     assert_int_equal(vxc_backup_schedule_wait_ms(&view), HOUR); /* no storm either */
@@ -71,7 +71,7 @@ static void a_future_dated_backup_delays_the_next_by_one_interval_at_most(void *
 
 static void no_backup_starts_during_another_backup_or_without_a_primary(void **state)
 {
-    struct vxc_backup_schedule view = view_of(0);
+    struct vxc_backup_schedule_input view = view_of(0);
 
     (void)state;
     view.is_busy = true;

@@ -434,17 +434,17 @@ static void misspelled_environment_variables_are_reported(void **state)
         setenv(good[i][0], good[i][1], 1);
     }
     strays[0] = '\0';
-    vxc_config_unknown_variables(NULL, on_stray);
+    vxc_config_report_unknown_variables(NULL, on_stray);
     assert_string_equal(strays, "");
     setenv("VERTX_CLUSTER_INITAL_CLUSTER", "x", 1);
-    vxc_config_unknown_variables(NULL, on_stray);
+    vxc_config_report_unknown_variables(NULL, on_stray);
     assert_string_equal(strays, "VERTX_CLUSTER_INITAL_CLUSTER is not a vxcd variable; did you mean "
                                 "VERTX_CLUSTER_INITIAL_CLUSTER?\n");
     unsetenv("VERTX_CLUSTER_INITAL_CLUSTER");
     strays[0] = '\0';
     setenv("VERTX_CLUSTER_ENDPOINT", "x", 1);
     setenv("VERTX_CLUSTER_I_ACCEPT_PLAINTEXT_ON", "0.0.0.0", 1);
-    vxc_config_unknown_variables(NULL, on_stray);
+    vxc_config_report_unknown_variables(NULL, on_stray);
     assert_non_null(strstr(strays, "did you mean VERTX_CLUSTER_ENDPOINTS?\n"));
     assert_non_null(strstr(strays, "pass --i-accept-plaintext-on, or set it in the --config file"));
     unsetenv("VERTX_CLUSTER_ENDPOINT");
@@ -459,14 +459,14 @@ static void misspelled_environment_variables_are_reported(void **state)
 
 static void the_member_list_is_read_from_a_flag_file_or_variable(void **state)
 {
-    struct vxc_cluster_spec spec;
+    struct vxc_cluster_address_list spec;
     char path[32];
     (void)state;
     assert_int_equal(LOAD("--initial-cluster", LIST), 0);
-    assert_int_equal(vxc_config_cluster(&config, &spec, &err), 0);
+    assert_int_equal(vxc_config_parse_cluster_members(&config, &spec, &err), 0);
     assert_int_equal(spec.count, 3);
-    assert_string_equal(vxc_cluster_spec_address(&spec, 3), "localhost:7403");
-    assert_null(vxc_cluster_spec_address(&spec, 4));
+    assert_string_equal(vxc_cluster_address_list_find(&spec, 3), "localhost:7403");
+    assert_null(vxc_cluster_address_list_find(&spec, 4));
     file_with("initial-cluster = " LIST "\nsecret-file = /there\n", path);
     assert_int_equal(LOAD("--config", path), 0);
     assert_string_equal(config.initial_cluster, LIST);
@@ -474,12 +474,12 @@ static void the_member_list_is_read_from_a_flag_file_or_variable(void **state)
     unlink(path);
     setenv("VERTX_CLUSTER_JOIN", "127.0.0.1:7401,[::1]:7402", 1);
     assert_int_equal(LOAD("--node-id", "4"), 0);
-    assert_int_equal(vxc_config_cluster(&config, &spec, &err), 0);
+    assert_int_equal(vxc_config_parse_cluster_members(&config, &spec, &err), 0);
     assert_int_equal(spec.count, 2);
     assert_int_equal(spec.members[1].id, 0);
     unsetenv("VERTX_CLUSTER_JOIN");
     assert_int_equal(LOAD("--node-id", "4"), 0);
-    assert_int_equal(vxc_config_cluster(&config, &spec, &err), 0);
+    assert_int_equal(vxc_config_parse_cluster_members(&config, &spec, &err), 0);
     assert_int_equal(spec.count, 0);
 }
 

@@ -80,19 +80,19 @@ static void restart_hints_persist_and_may_be_absent_or_corrupt(void **state)
     vxc_identity_read_peers(&identity, peers, sizeof peers);
     assert_string_equal(peers, "");
     assert_int_equal(vxc_identity_read_port(&identity), 0);
-    assert_int_equal(vxc_identity_read_alone(&identity), 0);
+    assert_int_equal(vxc_identity_read_founded_alone_at(&identity), 0);
     vxc_identity_write_peers(&identity, "1=node-a:7400");
     vxc_identity_write_port(&identity, 65535);
-    vxc_identity_write_alone(&identity, 1795447165);
+    vxc_identity_write_founded_alone_at(&identity, 1795447165);
     vxc_identity_close(&identity, true);
 
     assert_int_equal(vxc_identity_open(data, 7, &identity, NULL), 0);
     vxc_identity_read_peers(&identity, peers, sizeof peers);
     assert_string_equal(peers, "1=node-a:7400");
     assert_int_equal(vxc_identity_read_port(&identity), 65535);
-    assert_int_equal(vxc_identity_read_alone(&identity), 1795447165);
-    vxc_identity_write_alone(&identity, 0);
-    assert_int_equal(vxc_identity_read_alone(&identity), 0);
+    assert_int_equal(vxc_identity_read_founded_alone_at(&identity), 1795447165);
+    vxc_identity_write_founded_alone_at(&identity, 0);
+    assert_int_equal(vxc_identity_read_founded_alone_at(&identity), 0);
     vxc_identity_path(&identity, "port", path);
     fd = open(path, O_WRONLY | O_TRUNC | O_CLOEXEC);
     assert_int_equal(write(fd, "99999 or so", 11), 11);

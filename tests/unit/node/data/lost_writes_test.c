@@ -58,7 +58,7 @@ static uint64_t fork_of(const struct fixture *f, const struct run *runs)
             assert_int_equal(vxc_log_append(log, index, runs->term, VXC_LOG_COMMAND, text("x")), 0);
         }
     }
-    index = vxc_lost_writes_find_fork(log, f->fsm, f->term);
+    index = vxc_lost_writes_last_shared_index(log, f->fsm, f->term);
     vxc_log_close(log);
     return index;
 }

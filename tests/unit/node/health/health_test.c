@@ -64,13 +64,13 @@ static void a_full_disk_and_its_recovery_are_each_logged_once(void **state)
     }
     assert_string_equal(events, "disk_full ");
     assert_non_null(strstr(last_line, "data=\"/d\""));
-    assert_true(vxc_health_full_ms(health, now_ms) >= 300000);
-    vxc_health_describe(health, text, sizeof text);
+    assert_true(vxc_health_disk_full_ms(health, now_ms) >= 300000);
+    vxc_health_describe_disk_problems(health, text, sizeof text);
     assert_string_equal(text, "no space");
     see(health, &sight, 3 * VXC_HEALTH_QUIET_MS, &now_ms);
     assert_string_equal(events, "disk_full disk_has_room ");
-    assert_int_equal(vxc_health_full_ms(health, now_ms), 0);
-    vxc_health_describe(health, text, sizeof text);
+    assert_int_equal(vxc_health_disk_full_ms(health, now_ms), 0);
+    vxc_health_describe_disk_problems(health, text, sizeof text);
     assert_string_equal(text, "");
     sight.no_space_total++; /* full for a moment, between two looks */
     see(health, &sight, 1, &now_ms);
@@ -105,17 +105,17 @@ static void slow_flushes_and_their_recovery_are_each_logged_once(void **state)
     see(health, &sight, 60000, &now_ms);
     assert_string_equal(events, "disk_slow ");
     assert_non_null(strstr(last_line, "flush_ms=2150"));
-    vxc_health_describe(health, text, sizeof text);
+    vxc_health_describe_disk_problems(health, text, sizeof text);
     assert_string_equal(text, "slow disk: 2.1 s a flush");
-    assert_true(vxc_health_slow_ms(health, now_ms) >= 60000);
+    assert_true(vxc_health_disk_slow_ms(health, now_ms) >= 60000);
     sight.no_space = true;
     see(health, &sight, 1, &now_ms);
-    vxc_health_describe(health, text, sizeof text);
+    vxc_health_describe_disk_problems(health, text, sizeof text);
     assert_string_equal(text, "no space; slow disk: 2.1 s a flush");
     sight.flush_us = 900;
     see(health, &sight, 5000, &now_ms);
     assert_string_equal(events, "disk_slow disk_full disk_well ");
-    assert_int_equal(vxc_health_slow_ms(health, now_ms), 0);
+    assert_int_equal(vxc_health_disk_slow_ms(health, now_ms), 0);
     vxc_health_free(health);
 }
 
@@ -137,12 +137,12 @@ static void a_silent_member_is_logged_once_and_forgotten_on_removal(void **state
     see(health, &sight, 60000, &now_ms);
     assert_string_equal(events, "member_silent ");
     assert_non_null(strstr(last_line, "member=3"));
-    assert_true(vxc_health_is_silent(health, 3));
-    assert_false(vxc_health_is_silent(health, 2));
+    assert_true(vxc_health_is_member_silent(health, 3));
+    assert_false(vxc_health_is_member_silent(health, 2));
     sight.members[1].absent = false;
     see(health, &sight, 5000, &now_ms);
     assert_string_equal(events, "member_silent member_heard ");
-    assert_false(vxc_health_is_silent(health, 3));
+    assert_false(vxc_health_is_member_silent(health, 3));
 
     sight.members[0].absent = true;
     see(health, &sight, 60000, &now_ms);
@@ -150,7 +150,7 @@ static void a_silent_member_is_logged_once_and_forgotten_on_removal(void **state
     sight.members[0] = (struct vxc_health_member){.id = 4}; /* 2 was replaced */
     see(health, &sight, 5000, &now_ms);
     assert_string_equal(events, "member_silent member_heard member_silent ");
-    assert_false(vxc_health_is_silent(health, 2));
+    assert_false(vxc_health_is_member_silent(health, 2));
     vxc_health_free(health);
 }
 
@@ -159,10 +159,10 @@ static void see_reader(struct vxc_health *health, struct vxc_health_sample *sigh
                        uint64_t ms, uint64_t *now_ms)
 {
     for (const uint64_t end_ms = *now_ms + ms; *now_ms < end_ms; *now_ms += VXC_HEALTH_CHECK_MS) {
-        sight->pinned_bytes =
-            vxc_health_wants_pinned(health, sight->reader_pid, sight->reader_txnid, *now_ms)
-                ? pinned
-                : 0;
+        sight->pinned_bytes = vxc_health_should_measure_pinned_bytes(health, sight->reader_pid,
+                                                                     sight->reader_txnid, *now_ms)
+                                  ? pinned
+                                  : 0;
         vxc_health_evaluate(health, sight, *now_ms);
     }
 }
@@ -214,7 +214,7 @@ static void low_disk_space_is_logged_before_the_disk_is_full(void **state)
     sight.free_bytes = 101ull * VXC_MIB; /* a bit more is still little */
     see(health, &sight, 60000, &now_ms);
     assert_string_equal(events, "disk_low ");
-    vxc_health_describe(health, text, sizeof text);
+    vxc_health_describe_disk_problems(health, text, sizeof text);
     assert_string_equal(text, "little room");
     sight.free_bytes = 200ull * VXC_MIB;
     see(health, &sight, 60000, &now_ms);

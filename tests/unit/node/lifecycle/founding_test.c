@@ -15,7 +15,7 @@
 enum { NOW_S = 1800000000 };
 
 static struct vxc_config options;
-static struct vxc_founding f;
+static struct vxc_founding_inputs f;
 static struct vxc_founding_plan plan;
 static struct vxc_error err;
 
@@ -32,7 +32,7 @@ static int set_up(void **state)
                                   .cluster_id = "",
                                   .secret_file = "secret",
                                   .tls = ""};
-    f = (struct vxc_founding){.options = &options, .stored.is_empty = true};
+    f = (struct vxc_founding_inputs){.options = &options, .stored.is_empty = true};
     return 0;
 }
 
@@ -50,12 +50,12 @@ static void join(void)
 /* The voters 1 to `count`, as of entry `index`, which is the last one. */
 static void store(uint32_t count, uint64_t index, const char *id)
 {
-    f.stored = (struct vxc_stored){.vote.term = 1,
-                                   .members.count = count,
-                                   .members_index = index,
-                                   .first_index = 1,
-                                   .last_index = index,
-                                   .has_cluster_id = id != NULL};
+    f.stored = (struct vxc_storage_summary){.vote.term = 1,
+                                            .members.count = count,
+                                            .members_index = index,
+                                            .first_index = 1,
+                                            .last_index = index,
+                                            .has_cluster_id = id != NULL};
     for (uint32_t i = 0; i < count; i++) {
         f.stored.members.members[i].id = i + 1;
         f.stored.members.members[i].role = VXC_MEMBER_VOTER;
@@ -76,14 +76,14 @@ static void founders_write_their_list_in_the_order_of_ids(void **state)
 
     (void)state;
     list_three();
-    vxc_founding_configure(&f, &initial, &replica);
+    vxc_founding_set_replica_options(&f, &initial, &replica);
     assert_false(replica.joins);
     assert_int_equal(replica.initial->count, 3);
     for (uint32_t i = 0; i < 3; i++) {
         assert_int_equal(replica.initial->members[i].id, i + 1);
     }
     options.cluster_id = ID_A;
-    vxc_founding_configure(&f, &initial, &replica);
+    vxc_founding_set_replica_options(&f, &initial, &replica);
     assert_true(replica.joins);
     expect(0, NULL);
     assert_true(plan.awaits_cluster);
@@ -94,21 +94,21 @@ static void only_a_founder_without_votes_or_data_discards_a_mismatched_log(void 
     (void)state;
     list_three();
     store(3, 1, NULL);
-    assert_false(vxc_founding_must_discard(&f));
+    assert_false(vxc_founding_must_discard_storage(&f));
     store(2, 1, NULL);
-    assert_true(vxc_founding_must_discard(&f));
+    assert_true(vxc_founding_must_discard_storage(&f));
 
     f.stored.vote.voted_for = 2;
-    assert_false(vxc_founding_must_discard(&f));
+    assert_false(vxc_founding_must_discard_storage(&f));
     expect(VXC_EINVAL, "was created with 1,2");
     store(2, 1, NULL);
     f.stored.last_index = 2;
-    assert_false(vxc_founding_must_discard(&f));
+    assert_false(vxc_founding_must_discard_storage(&f));
     store(2, 1, ID_A);
-    assert_false(vxc_founding_must_discard(&f));
+    assert_false(vxc_founding_must_discard_storage(&f));
     store(2, 1, NULL);
     f.is_repairing = true;
-    assert_false(vxc_founding_must_discard(&f));
+    assert_false(vxc_founding_must_discard_storage(&f));
 }
 
 static void a_single_node_is_not_turned_into_a_member(void **state)

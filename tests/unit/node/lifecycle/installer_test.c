@@ -11,13 +11,13 @@
 enum { SELF = 4, PRIMARY = 1, NEIGHBOR = 5 };
 
 static struct vxc_installer installer;
-static struct vxc_installer_view view;
+static struct vxc_installer_inputs view;
 
 static int set_up(void **state)
 {
     (void)state;
     installer = (struct vxc_installer){0};
-    view = (struct vxc_installer_view){.now_ms = 1000};
+    view = (struct vxc_installer_inputs){.now_ms = 1000};
     return 0;
 }
 
@@ -35,7 +35,8 @@ static void expect_fetch_from(uint64_t peer)
 
 static void offer(void)
 {
-    vxc_installer_offer(&installer, SELF, PRIMARY, &(struct vxc_log_base){.index = 70, .term = 3});
+    vxc_installer_on_snapshot_offered(&installer, SELF, PRIMARY,
+                                      &(struct vxc_log_base){.index = 70, .term = 3});
     view.awaits_snapshot = true;
 }
 
@@ -84,15 +85,16 @@ static void a_snapshot_that_is_superseded_or_not_awaited_is_dropped(void **state
     assert_int_equal(installer.phase, VXC_INSTALLER_IDLE);
 }
 
-static struct vxc_stored stored_with(enum vxc_member_role own, enum vxc_member_role other)
+static struct vxc_storage_summary stored_with(enum vxc_member_role own, enum vxc_member_role other)
 {
-    return (struct vxc_stored){.members = {2, {{SELF, own}, {PRIMARY, other}}}, .first_index = 40};
+    return (struct vxc_storage_summary){.members = {2, {{SELF, own}, {PRIMARY, other}}},
+                                        .first_index = 40};
 }
 
 static void the_old_state_is_discarded_only_to_fit_a_same_site_snapshot(void **state)
 {
     static const struct {
-        struct vxc_installer_space space; /* remote, diverged, free, state, needed */
+        struct vxc_installer_disk_usage space; /* remote, diverged, free, state, needed */
         bool discards;
     } cases[] = {
         {{false, false, 1ull << 30, 2ull << 30, 2ull << 30}, true},
@@ -111,36 +113,37 @@ static void the_old_state_is_discarded_only_to_fit_a_same_site_snapshot(void **s
 
 static void a_repair_needs_another_voter(void **state)
 {
-    const struct vxc_stored sole_voter = stored_with(VXC_MEMBER_VOTER, VXC_MEMBER_STANDBY);
-    const struct vxc_stored standby = stored_with(VXC_MEMBER_STANDBY, VXC_MEMBER_VOTER);
+    const struct vxc_storage_summary sole_voter = stored_with(VXC_MEMBER_VOTER, VXC_MEMBER_STANDBY);
+    const struct vxc_storage_summary standby = stored_with(VXC_MEMBER_STANDBY, VXC_MEMBER_VOTER);
 
     (void)state;
-    assert_false(vxc_installer_repair(&installer, SELF, &sole_voter));
-    assert_false(vxc_installer_repair(&installer, SELF, &(struct vxc_stored){.first_index = 1}));
+    assert_false(vxc_installer_start_repair(&installer, SELF, &sole_voter));
+    assert_false(vxc_installer_start_repair(&installer, SELF,
+                                            &(struct vxc_storage_summary){.first_index = 1}));
     assert_int_equal(installer.phase, VXC_INSTALLER_IDLE);
-    assert_true(vxc_installer_repair(&installer, SELF, &standby));
+    assert_true(vxc_installer_start_repair(&installer, SELF, &standby));
 }
 
 static void a_member_not_yet_in_its_stored_configuration_can_be_repaired(void **state)
 {
-    const struct vxc_stored stored = {.members = {1, {{PRIMARY, VXC_MEMBER_VOTER}}},
-                                      .first_index = 40};
+    const struct vxc_storage_summary stored = {.members = {1, {{PRIMARY, VXC_MEMBER_VOTER}}},
+                                               .first_index = 40};
 
     (void)state;
-    assert_true(vxc_installer_repair(&installer, SELF, &stored));
+    assert_true(vxc_installer_start_repair(&installer, SELF, &stored));
     view.peers[view.peer_count++] = PRIMARY;
     expect_fetch_from(PRIMARY);
 }
 
 static void a_repair_needs_a_snapshot_that_reaches_the_log(void **state)
 {
-    struct vxc_stored stored = stored_with(VXC_MEMBER_VOTER, VXC_MEMBER_VOTER);
+    struct vxc_storage_summary stored = stored_with(VXC_MEMBER_VOTER, VXC_MEMBER_VOTER);
 
     (void)state;
-    assert_true(vxc_installer_repair(&installer, SELF, &stored));
+    assert_true(vxc_installer_start_repair(&installer, SELF, &stored));
     assert_int_equal(installer.index, 39);
     stored.first_index = 1;
-    assert_true(vxc_installer_repair(&installer, SELF, &stored));
+    assert_true(vxc_installer_start_repair(&installer, SELF, &stored));
     assert_int_equal(installer.index, 1);
 }
 
@@ -148,12 +151,12 @@ static void a_repair_needs_a_snapshot_that_reaches_the_log(void **state)
 static void a_repair_asks_every_connected_peer_in_turn(void **state)
 {
     static const uint64_t order[] = {7, 8, 9, 7};
-    const struct vxc_stored stored = stored_with(VXC_MEMBER_VOTER, VXC_MEMBER_VOTER);
+    const struct vxc_storage_summary stored = stored_with(VXC_MEMBER_VOTER, VXC_MEMBER_VOTER);
 
     (void)state;
-    assert_true(vxc_installer_repair(&installer, SELF, &stored));
+    assert_true(vxc_installer_start_repair(&installer, SELF, &stored));
     expect(VXC_FETCH_NONE, VXC_INSTALLER_WAIT);
-    view = (struct vxc_installer_view){.peers = {9, 7, 8}, .peer_count = 3};
+    view = (struct vxc_installer_inputs){.peers = {9, 7, 8}, .peer_count = 3};
     for (size_t i = 0; i < sizeof order / sizeof order[0]; i++) {
         expect_fetch_from(order[i]);
         expect(VXC_FETCH_FAILED, VXC_INSTALLER_CANCEL);

@@ -61,17 +61,17 @@ static void every_state_is_reachable_and_leads_to_an_end(void **state)
     bool is_reachable[VXC_STATE_COUNT] = {[VXC_STATE_CREATED] = true};
 
     (void)state;
-    for (enum vxc_state from = 0; from < VXC_STATE_COUNT; from++) {
-        const enum vxc_state end =
-            vxc_state_is_started(from) ? VXC_STATE_STOPPED : VXC_STATE_START_FAILED;
+    for (enum vxc_lifecycle_state from = 0; from < VXC_STATE_COUNT; from++) {
+        const enum vxc_lifecycle_state end =
+            vxc_lifecycle_state_is_started(from) ? VXC_STATE_STOPPED : VXC_STATE_START_FAILED;
 
-        assert_non_null(vxc_state_name(from));
+        assert_non_null(vxc_lifecycle_state_name(from));
         assert_true(is_reachable[from]);
-        assert_true(from == end || vxc_state_may_enter(from, end));
-        for (enum vxc_state to = 0; to < VXC_STATE_COUNT; to++) {
-            if (vxc_state_may_enter(from, to)) {
+        assert_true(from == end || vxc_lifecycle_transition_is_allowed(from, end));
+        for (enum vxc_lifecycle_state to = 0; to < VXC_STATE_COUNT; to++) {
+            if (vxc_lifecycle_transition_is_allowed(from, to)) {
                 is_reachable[to] = true;
-                assert_true(vxc_state_is_started(to) || to > from);
+                assert_true(vxc_lifecycle_state_is_started(to) || to > from);
             }
         }
     }
@@ -161,7 +161,7 @@ static void a_failed_start_is_final(void **state)
 }
 
 /* Checks a copy of the serving node in another state. */
-static bool invariant_aborts_in(enum vxc_state state)
+static bool invariant_aborts_in(enum vxc_lifecycle_state state)
 {
     static struct vxc_node copy;
     const pid_t child = fork();

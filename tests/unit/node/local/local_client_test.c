@@ -11,7 +11,7 @@ static int ask_status(struct vxc_local_client *talk)
 {
     const struct vxc_request request = vxc_request(VXC_CALL_STATUS);
 
-    return vxc_local_client_request(talk, &request);
+    return vxc_local_client_add_stale_ok(talk, &request);
 }
 
 static void a_wait_on_a_stalled_loop_times_out_and_the_reply_arrives_later(void **state)
@@ -53,7 +53,7 @@ static void a_late_reply_is_not_matched_to_the_next_request(void **state)
     stops = false;
     assert_int_equal(vxc_node_spawn(p.node, NULL), 0);
     assert_int_equal(
-        vxc_local_client_await(talk, vxc_local_client_request(talk, &get), &reply, NULL), 0);
+        vxc_local_client_await(talk, vxc_local_client_add_stale_ok(talk, &get), &reply, NULL), 0);
     assert_false(reply->found);
     remove_place(&p);
     assert_int_equal(vxc_local_client_await(talk, ask_status(talk), NULL, NULL), VXC_ECLOSED);
@@ -73,7 +73,7 @@ static void the_number_of_pending_requests_is_limited(void **state)
         assert_int_equal(ask_status(talk), i);
     }
     assert_int_equal(ask_status(talk), -1);
-    assert_int_equal(vxc_local_client_hello(talk, vxc_text(""), vxc_text("")), -1);
+    assert_int_equal(vxc_local_client_add_hello(talk, vxc_text(""), vxc_text("")), -1);
     assert_true(vxc_local_client_wait(talk, UINT64_MAX));
     assert_int_equal(vxc_local_client_reply(talk, VXC_LOCAL_CLIENT_REQUESTS_MAX - 1)->code, 0);
     assert_int_not_equal(vxc_local_client_reply(talk, -1)->code, 0);

@@ -30,7 +30,7 @@ static void append_to_disk(struct vxc_log *log, uint64_t term, int count)
             vxc_log_sync(log);
         }
     }
-    vxc_log_release(log, vxc_log_last_index(log));
+    vxc_log_release_payloads(log, vxc_log_last_index(log));
 }
 
 static struct vxc_log *create_log(char path[PATH_SIZE])
@@ -49,7 +49,7 @@ static struct vxc_log *create_log(char path[PATH_SIZE])
 
 static void await_entry(struct vxc_log *log, uint64_t index)
 {
-    while (!vxc_log_background_read(log, index)) {
+    while (!vxc_log_is_readable_or_prefetch(log, index)) {
         struct pollfd fd = {.fd = vxc_log_fd(log), .events = POLLIN};
 
         assert_int_equal(poll(&fd, 1, TEST_HANG_MS), 1);
@@ -63,7 +63,7 @@ static void three_readers_cause_no_disk_read_on_the_event_loop(void **state)
     struct vxc_log *log = create_log(path);
 
     (void)state;
-    assert_false(vxc_log_background_read(log, 1));
+    assert_false(vxc_log_is_readable_or_prefetch(log, 1));
     for (uint64_t i = 0; i < ENTRIES; i++) {
         for (uint64_t reader = 0; reader < 3; reader++) {
             const uint64_t index = (i + reader * ENTRIES / 3) % ENTRIES + 1;
@@ -121,15 +121,16 @@ static void trailing_bytes_keep_exactly_the_segments_from_an_entry_on(void **sta
     struct vxc_error err;
 
     (void)state;
-    assert_false(vxc_log_background_read(log, 1)); /* its segment is dropped during the read */
+    assert_false(
+        vxc_log_is_readable_or_prefetch(log, 1)); /* its segment is dropped during the read */
     for (uint64_t index = 1; index <= ENTRIES; index += 97) {
-        const uint64_t bytes = vxc_log_trailing_bytes(log, index, base.index);
+        const uint64_t bytes = vxc_log_bytes_to_retain_from(log, index, base.index);
 
         assert_int_equal(compact_and_wait(log, &base, bytes, &err), 0);
         assert_true(vxc_log_first_index(log) <= index);
-        assert_false(vxc_log_exceeds_trailing(log, bytes));
-        assert_int_equal(vxc_log_trailing_bytes(log, 0, base.index), bytes);
-        assert_true(bytes == 0 || vxc_log_exceeds_trailing(log, bytes - 1));
+        assert_false(vxc_log_exceeds_retained_bytes(log, bytes));
+        assert_int_equal(vxc_log_bytes_to_retain_from(log, 0, base.index), bytes);
+        assert_true(bytes == 0 || vxc_log_exceeds_retained_bytes(log, bytes - 1));
         await_entry(log, index);
         assert_true(entry_is_right(log, index));
     }

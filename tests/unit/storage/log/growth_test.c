@@ -141,7 +141,7 @@ static void segments_that_fill_quickly_grow_to_the_limit(void **state)
     }
     assert_int_equal(size, LAST);
     reopen();
-    assert_false(vxc_log_is_small(f.log));
+    assert_false(vxc_log_has_initial_segment_size(f.log));
     assert_in_range(vxc_log_bytes_after(f.log, 1), 2 * LAST - VXC_LOG_INDEX_STRIDE,
                     2 * LAST + 16 * BLOCK);
 }
@@ -154,14 +154,14 @@ static void segments_that_fill_slowly_stay_small(void **state)
         write_and_compact(100);
     }
     reopen();
-    assert_true(vxc_log_is_small(f.log));
+    assert_true(vxc_log_has_initial_segment_size(f.log));
     assert_in_range(stats().bytes_on_disk, FIRST, 3 * FIRST);
 }
 
 /* Returns the largest entry that the log then promises to store. */
 static uint64_t grow(void)
 {
-    vxc_log_grow(f.log, VXC_LOG_SEGMENT_SIZE_MIN);
+    vxc_log_grow_segments(f.log, VXC_LOG_SEGMENT_SIZE_MIN);
     for (const time_t start_s = test_now_s(); vxc_log_space(f.log).can_grow;
          test_check_hang(start_s)) {
         turn();

@@ -118,7 +118,7 @@ static void entries_of_every_size_are_read_back_intact(void **state)
     entries_are_right(log, 1, COUNT); /* from memory */
     vxc_log_sync(log);
     assert_int_equal(vxc_log_durable_index(log), COUNT);
-    vxc_log_release(log, COUNT);
+    vxc_log_release_payloads(log, COUNT);
     entries_are_right(log, 1, COUNT); /* from disk */
     log = reopen(c, log);
     assert_int_equal(vxc_log_last_index(log), COUNT);
@@ -142,7 +142,7 @@ static void entries_are_read_back_while_others_are_written(void **state)
     for (uint64_t i = 1; i <= 50; i++) {
         entry_append(log, 1, 100);
         vxc_log_sync(log);
-        vxc_log_release(log, i);
+        vxc_log_release_payloads(log, i);
         assert_true(entry_is_right(log, i));
         assert_true(entry_is_right(log, (i + 1) / 2));
     }
@@ -227,7 +227,7 @@ static void write_until_killed(struct context *c, int pipe_fd, uint64_t seed)
         (void)vxc_log_flush(log);
         (void)vxc_log_poll(log);
         durable = vxc_log_durable_index(log);
-        vxc_log_release(log, durable);
+        vxc_log_release_payloads(log, durable);
         base.term = vxc_log_term(log, base.index);
         if (random_next(&seed) % 16 == 0 && base.index > 0) {
             (void)compact_and_wait(log, &base, 65536, NULL);
@@ -289,7 +289,7 @@ static void truncated_entries_never_come_back(void **state)
             entry_append(log, term, 10); /* waiting, not issued */
         }
         if (random_next(&seed) % 3 == 0) {
-            vxc_log_release(log, vxc_log_last_index(log));
+            vxc_log_release_payloads(log, vxc_log_last_index(log));
         }
         last = vxc_log_last_index(log);
         cut = last - random_next(&seed) % (last > 20 ? 20 : last);
@@ -478,15 +478,15 @@ static void an_idle_log_writes_one_marker(void **state)
     struct vxc_log_stats stats;
     uint64_t units;
 
-    assert_int_equal(vxc_log_idle(log, 1000), UINT64_MAX);
+    assert_int_equal(vxc_log_on_idle(log, 1000), UINT64_MAX);
     fill(log, 1, 1, 10);
     vxc_log_stats(log, &stats);
     units = stats.units_total;
-    assert_int_equal(vxc_log_idle(log, 2000), VXC_LOG_MARKER_IDLE_MS);
-    assert_int_equal(vxc_log_idle(log, 2040), VXC_LOG_MARKER_IDLE_MS - 40);
-    assert_int_equal(vxc_log_idle(log, 2100), UINT64_MAX);
+    assert_int_equal(vxc_log_on_idle(log, 2000), VXC_LOG_MARKER_IDLE_MS);
+    assert_int_equal(vxc_log_on_idle(log, 2040), VXC_LOG_MARKER_IDLE_MS - 40);
+    assert_int_equal(vxc_log_on_idle(log, 2100), UINT64_MAX);
     vxc_log_sync(log);
-    assert_int_equal(vxc_log_idle(log, 9000), UINT64_MAX);
+    assert_int_equal(vxc_log_on_idle(log, 9000), UINT64_MAX);
     vxc_log_stats(log, &stats);
     assert_int_equal(stats.units_total, units + 1);
     vxc_log_close(log);
@@ -555,11 +555,11 @@ static void memory_stays_small_over_many_entries(void **state)
         if (i % 1000 == 999) {
             assert_int_equal(vxc_log_flush(log), 0);
             (void)vxc_log_poll(log);
-            vxc_log_release(log, vxc_log_durable_index(log));
+            vxc_log_release_payloads(log, vxc_log_durable_index(log));
         }
     }
     vxc_log_sync(log);
-    vxc_log_release(log, vxc_log_last_index(log));
+    vxc_log_release_payloads(log, vxc_log_last_index(log));
     vxc_log_stats(log, &stats);
     assert_int_equal(stats.bytes_in_memory, 0);
     log = reopen(c, log);

@@ -51,8 +51,9 @@ static void assert_current_segment_is_awaited(struct vxc_log *log)
     int pending = dup(log_segment_current(log)->fd);
 
     vxc_log_close(log);
-    assert_int_equal(vxc_log_await_pending(path, NULL, NULL, cancel), VXC_ECANCELED);
-    assert_int_equal(vxc_log_await_pending(path, NULL, &pending, close_when_reported), 0);
+    assert_int_equal(vxc_log_await_writes_of_dead_process(path, NULL, NULL, cancel), VXC_ECANCELED);
+    assert_int_equal(
+        vxc_log_await_writes_of_dead_process(path, NULL, &pending, close_when_reported), 0);
     assert_int_equal(close(inherited), 0);
 }
 
@@ -88,10 +89,11 @@ static void an_old_releases_pending_write_is_awaited_but_not_its_child_process(v
 
     (void)state;
     vxc_log_close(log);
-    assert_int_equal(vxc_log_await_pending(path, NULL, NULL, cancel), 0);
+    assert_int_equal(vxc_log_await_writes_of_dead_process(path, NULL, NULL, cancel), 0);
     assert_int_equal(close(base), 0);
-    assert_int_equal(vxc_log_await_pending(path, NULL, NULL, cancel), VXC_ECANCELED);
-    assert_int_equal(vxc_log_await_pending(path, NULL, &unlocked, close_when_reported), 0);
+    assert_int_equal(vxc_log_await_writes_of_dead_process(path, NULL, NULL, cancel), VXC_ECANCELED);
+    assert_int_equal(
+        vxc_log_await_writes_of_dead_process(path, NULL, &unlocked, close_when_reported), 0);
 }
 
 int main(void)

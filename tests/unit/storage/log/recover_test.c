@@ -396,7 +396,7 @@ static void only_corruption_of_needed_segments_is_fatal(void **state)
     assert_int_equal(compact_and_wait(log, &base, UINT64_MAX, NULL), 0);
     vxc_log_stats(log, &stats);
     assert_in_range(stats.segments_trailing, 3, stats.segments - 2);
-    assert_null(vxc_log_trailing_corruption(log));
+    assert_null(vxc_log_corruption_below_base(log));
     vxc_log_close(log);
     image_load(&whole, path);
     for (size_t i = 0; i < 3 * whole.count; i++) {
@@ -422,12 +422,12 @@ static void only_corruption_of_needed_segments_is_fatal(void **state)
             continue;
         }
         log = log_open_ok(path, &options);
-        assert_non_null(strstr(vxc_log_trailing_corruption(log), path));
+        assert_non_null(strstr(vxc_log_corruption_below_base(log), path));
         assert_in_range(vxc_log_first_index(log), 2, BASE + 1);
         entry_append(log, 2, 100);
         vxc_log_close(log);
         log = log_open_ok(path, &options);
-        assert_null(vxc_log_trailing_corruption(log));
+        assert_null(vxc_log_corruption_below_base(log));
         entries_are_right(log, vxc_log_first_index(log), LAST + 1);
         vxc_log_close(log);
         dropped++;
@@ -624,11 +624,11 @@ static void live(struct vxc_log *log, struct sim *sim, uint64_t *term)
         }
         return;
     case 3:
-        vxc_log_release(log, vxc_log_durable_index(log));
+        vxc_log_release_payloads(log, vxc_log_durable_index(log));
         return;
     case 4:
-        (void)vxc_log_idle(log, random_next(seed) % 100000);
-        (void)vxc_log_expire_dropped(log, random_next(seed) % 300000, 0);
+        (void)vxc_log_on_idle(log, random_next(seed) % 100000);
+        (void)vxc_log_expire_dropped_segments(log, random_next(seed) % 300000, 0);
         return;
     case 5:
     case 6:
@@ -825,7 +825,7 @@ static void a_write_that_fails_for_lack_of_space_is_retried(void **state)
         sim->fail_errno = 0;
         while (vxc_log_durable_index(log) < durable + 2) {
             (void)usleep(1000);
-            assert_true(vxc_log_idle(log, 0) != UINT64_MAX);
+            assert_true(vxc_log_on_idle(log, 0) != UINT64_MAX);
             sim_wait(&sim->device);
             (void)vxc_log_poll(log);
         }
@@ -886,7 +886,7 @@ static int fill_the_disk(const char *path)
         (void)vxc_log_append(log, vxc_log_last_index(log) + 1, 1, VXC_LOG_COMMAND,
                              vxc_slice("y", 1));
         (void)vxc_log_flush(log);
-        (void)vxc_log_idle(log, 0);
+        (void)vxc_log_on_idle(log, 0);
         usleep(5000);
         (void)vxc_log_poll(log);
     }

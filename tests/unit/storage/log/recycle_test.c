@@ -132,11 +132,12 @@ static void dropped_segments_are_deleted_after_a_timeout_or_to_free_space(void *
     write_entries(c, 7 * UNITS - 1);
     compact(c);
     await_dropped(c, 5); /* the sixth is the spare */
-    assert_int_equal(vxc_log_expire_dropped(c->log, UINT64_MAX, 1000), VXC_LOG_RECYCLE_MS);
-    (void)vxc_log_expire_dropped(c->log, 3 * SEGMENT - 1, 1000);
-    assert_int_equal(vxc_log_expire_dropped(c->log, UINT64_MAX, 1000 + VXC_LOG_RECYCLE_MS - 1), 1);
+    assert_int_equal(vxc_log_expire_dropped_segments(c->log, UINT64_MAX, 1000), VXC_LOG_RECYCLE_MS);
+    (void)vxc_log_expire_dropped_segments(c->log, 3 * SEGMENT - 1, 1000);
+    assert_int_equal(
+        vxc_log_expire_dropped_segments(c->log, UINT64_MAX, 1000 + VXC_LOG_RECYCLE_MS - 1), 1);
     assert_true(stats_of(c).bytes_dropped >= 2 * SEGMENT);
-    assert_true(vxc_log_expire_dropped(c->log, UINT64_MAX, 1000 + VXC_LOG_RECYCLE_MS) ==
+    assert_true(vxc_log_expire_dropped_segments(c->log, UINT64_MAX, 1000 + VXC_LOG_RECYCLE_MS) ==
                 UINT64_MAX);
     await_dropped(c, 0);
     close_log(c);
@@ -152,7 +153,7 @@ static void with_a_recycle_limit_of_zero_only_the_spare_is_reused(void **state)
     await_dropped(c, 5);
     write_entries(c, 1); /* completes the spare and takes the next one */
     await_dropped(c, 4);
-    while (vxc_log_expire_dropped(c->log, 0, 0) != UINT64_MAX) {
+    while (vxc_log_expire_dropped_segments(c->log, 0, 0) != UINT64_MAX) {
         (void)vxc_log_poll(c->log);
     }
     await_dropped(c, 0);

@@ -108,7 +108,7 @@ static void start(const struct place *p, const char *data)
     char path[330];
 
     path_of(p, data, "", path);
-    if (vxc_restore_entry_start(path, NODE, &err) != 0) {
+    if (vxc_restore_entry_on_node_start(path, NODE, &err) != 0) {
         fail_msg("%s", err.text);
     }
 }
@@ -139,12 +139,12 @@ static void the_restore_token_follows_the_clock_unless_a_known_token_is_higher(v
     const uint64_t now = 1800000000000000;
 
     (void)state;
-    assert_int_equal(vxc_restore_entry_token(now, 0), now + VXC_RESTORE_TOKENS_AHEAD);
-    assert_int_equal(vxc_restore_entry_token(now, now), now + VXC_RESTORE_TOKENS_AHEAD);
-    assert_int_equal(vxc_restore_entry_token(now, 2 * now),
+    assert_int_equal(vxc_restore_entry_first_token(now, 0), now + VXC_RESTORE_TOKENS_AHEAD);
+    assert_int_equal(vxc_restore_entry_first_token(now, now), now + VXC_RESTORE_TOKENS_AHEAD);
+    assert_int_equal(vxc_restore_entry_first_token(now, 2 * now),
                      2 * now + VXC_RESTORE_TOKENS_STEP + now / 1000);
-    assert_int_equal(vxc_restore_entry_token(UINT64_MAX, now), now + VXC_RESTORE_TOKENS_STEP);
-    assert_int_equal(vxc_restore_entry_token(UINT64_MAX - 5, 9), 9 + VXC_RESTORE_TOKENS_STEP);
+    assert_int_equal(vxc_restore_entry_first_token(UINT64_MAX, now), now + VXC_RESTORE_TOKENS_STEP);
+    assert_int_equal(vxc_restore_entry_first_token(UINT64_MAX - 5, 9), 9 + VXC_RESTORE_TOKENS_STEP);
 }
 
 static void every_truncation_and_bit_flip_of_the_record_is_detected(void **state)

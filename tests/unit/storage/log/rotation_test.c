@@ -68,7 +68,7 @@ static void a_dropped_segment_does_not_stay_open(void **state)
         entry_append(log, 1, ENTRY_BYTES);
         vxc_log_sync(log);
     }
-    vxc_log_release(log, DURABLE_ENTRIES);
+    vxc_log_release_payloads(log, DURABLE_ENTRIES);
     entries_are_right(log, 1, 1);
     assert_true(log->reader.fd >= 0);
     assert_int_equal(compact_and_wait(log, &base, 0, NULL), 0);

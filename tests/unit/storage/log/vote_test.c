@@ -247,12 +247,12 @@ static void a_vote_is_bound_to_one_cluster(void **state)
     (void)state;
     vote_make();
     assert_int_equal(vxc_vote_open(path, 0, NODE, &file, &vote, &err), 0);
-    assert_int_equal(vxc_vote_bind(file, 1, 2, &err), 0);
-    assert_int_equal(vxc_vote_bind(file, 1, 2, &err), 0);
+    assert_int_equal(vxc_vote_bind_cluster_id(file, 1, 2, &err), 0);
+    assert_int_equal(vxc_vote_bind_cluster_id(file, 1, 2, &err), 0);
     vxc_vote_close(file);
     assert_int_equal(vxc_vote_open(path, 0, NODE, &file, &vote, &err), 0);
     assert_int_equal(vote.term, 6);
-    assert_int_equal(vxc_vote_bind(file, 1, 3, &err), VXC_EFOREIGN);
+    assert_int_equal(vxc_vote_bind_cluster_id(file, 1, 3, &err), VXC_EFOREIGN);
     vxc_vote_close(file);
 }
 

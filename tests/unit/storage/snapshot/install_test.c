@@ -85,12 +85,12 @@ static void make_state(const char *path, uint64_t index, uint64_t term)
     struct vxc_store *store;
 
     vxc_row_key_begin(&key);
-    vxc_row_key_u64(&key, 1);
+    vxc_row_key_append_u64(&key, 1);
     change.key = vxc_row_key_slice(&key);
     assert_int_equal(vxc_store_open(path, &options, &store, &err), 0);
     commit_array(store, &change, 1, &meta);
     vxc_store_wait(store);
-    assert_true(vxc_store_collect(store));
+    assert_true(vxc_store_collect_finished_commit(store));
     vxc_store_close(store);
 }
 
@@ -127,14 +127,14 @@ static void init(struct fixture *f)
     assert_non_null(mkdtemp(f->data));
 }
 
-static struct vxc_install plan_of(bool keep_log, uint64_t term)
+static struct vxc_install_intent plan_of(bool keep_log, uint64_t term)
 {
-    return (struct vxc_install){.cluster_id = {4, 5, 6},
-                                .base = {.index = NEW_INDEX,
-                                         .term = term,
-                                         .configuration_index = 1,
-                                         .configuration = configuration},
-                                .keep_log = keep_log};
+    return (struct vxc_install_intent){.cluster_id = {4, 5, 6},
+                                       .base = {.index = NEW_INDEX,
+                                                .term = term,
+                                                .configuration_index = 1,
+                                                .configuration = configuration},
+                                       .keep_log = keep_log};
 }
 
 static uint64_t state_index(struct fixture *f)
@@ -198,10 +198,10 @@ static void check_tidy(const struct fixture *f)
 
 static void install(struct fixture *f, const struct vxc_install_observer *watch)
 {
-    const struct vxc_install plan = plan_of(false, NEW_TERM);
+    const struct vxc_install_intent plan = plan_of(false, NEW_TERM);
     bool installed = false;
 
-    if (vxc_install_plan(f->data, &plan, watch, &f->err) != 0 ||
+    if (vxc_install_write_intent(f->data, &plan, watch, &f->err) != 0 ||
         vxc_install_finish(f->data, NODE, watch, &installed, &f->err) != 0) {
         fail_msg("%s", f->err.text);
     }
@@ -223,7 +223,7 @@ static void a_snapshot_replaces_the_state_and_the_log(void **state)
 
 static void a_log_that_extends_past_the_snapshot_is_kept(void **state)
 {
-    const struct vxc_install plan = plan_of(true, 1);
+    const struct vxc_install_intent plan = plan_of(true, 1);
     struct vxc_log *log;
     struct fixture f;
     bool installed = false;
@@ -231,7 +231,7 @@ static void a_log_that_extends_past_the_snapshot_is_kept(void **state)
     (void)state;
     init(&f);
     make_node(&f);
-    assert_int_equal(vxc_install_plan(f.data, &plan, NULL, &f.err), 0);
+    assert_int_equal(vxc_install_write_intent(f.data, &plan, NULL, &f.err), 0);
     assert_int_equal(vxc_install_finish(f.data, NODE, NULL, &installed, &f.err), 0);
     assert_true(installed);
     check_tidy(&f);
@@ -279,11 +279,11 @@ static void the_log_is_kept_only_if_it_matches_the_last_entry_of_the_snapshot(vo
     make_node(&f);
     log = open_trimmed_log(&f, 60);
     for (end.index = vxc_log_first_index(log) - 1; end.index <= 60; end.index++) {
-        assert_true(vxc_install_keeps_log(log, &end));
+        assert_true(vxc_install_can_keep_log(log, &end));
     }
-    assert_false(vxc_install_keeps_log(log, &end)); /* 61: all of it is in the image */
+    assert_false(vxc_install_can_keep_log(log, &end)); /* 61: all of it is in the image */
     end = (struct vxc_log_base){.index = 60, .term = 3};
-    assert_false(vxc_install_keeps_log(log, &end)); /* it has what was never committed */
+    assert_false(vxc_install_can_keep_log(log, &end)); /* it has what was never committed */
     vxc_log_close(log);
     remove_tree(f.data);
 }
@@ -350,7 +350,7 @@ static void a_snapshot_is_installed_even_if_the_old_state_is_missing(void **stat
 
 static void an_install_fails_without_an_incoming_state(void **state)
 {
-    const struct vxc_install plan = plan_of(false, NEW_TERM);
+    const struct vxc_install_intent plan = plan_of(false, NEW_TERM);
     struct fixture f;
     bool installed;
 
@@ -358,10 +358,10 @@ static void an_install_fails_without_an_incoming_state(void **state)
     init(&f);
     make_node(&f);
     remove_tree(path_in(&f, "incoming"));
-    assert_int_equal(vxc_install_plan(f.data, &plan, NULL, &f.err), VXC_ENOTFOUND);
+    assert_int_equal(vxc_install_write_intent(f.data, &plan, NULL, &f.err), VXC_ENOTFOUND);
     assert_false(exists(&f, "install"));
     make_node(&f);
-    assert_int_equal(vxc_install_plan(f.data, &plan, NULL, &f.err), 0);
+    assert_int_equal(vxc_install_write_intent(f.data, &plan, NULL, &f.err), 0);
     remove_tree(path_in(&f, "incoming"));
     remove_tree(path_in(&f, "state"));
     assert_int_equal(vxc_install_finish(f.data, NODE, NULL, &installed, &f.err), VXC_ECORRUPT);
@@ -423,10 +423,10 @@ static void killed_install(struct fixture *f, int at)
     if (child == 0) {
         struct killer k = {.at = at};
         const struct vxc_install_observer watch = {&k, count_or_die};
-        const struct vxc_install plan = plan_of(false, NEW_TERM);
+        const struct vxc_install_intent plan = plan_of(false, NEW_TERM);
         bool installed;
 
-        (void)vxc_install_plan(f->data, &plan, &watch, &f->err);
+        (void)vxc_install_write_intent(f->data, &plan, &watch, &f->err);
         (void)vxc_install_finish(f->data, NODE, &watch, &installed, &f->err);
         _exit(1); /* it should have been killed */
     }
@@ -474,16 +474,16 @@ static void crashes_during_install_and_recovery_leave_the_old_or_the_new_state(v
 
 static void a_corrupt_install_record_is_rejected_and_nothing_is_changed(void **state)
 {
-    const struct vxc_install plan = plan_of(false, NEW_TERM);
+    const struct vxc_install_intent plan = plan_of(false, NEW_TERM);
     struct vxc_buffer bytes = {0};
-    struct vxc_install read;
+    struct vxc_install_intent read;
     struct fixture f;
     bool installed;
 
     (void)state;
     init(&f);
-    assert_int_equal(vxc_install_encode(&plan, &bytes), 0);
-    assert_int_equal(vxc_install_decode(vxc_buffer_slice(&bytes), &read, &f.err), 0);
+    assert_int_equal(vxc_install_intent_encode(&plan, &bytes), 0);
+    assert_int_equal(vxc_install_intent_decode(vxc_buffer_slice(&bytes), &read, &f.err), 0);
     assert_int_equal(read.base.index, NEW_INDEX);
     assert_int_equal(read.base.term, NEW_TERM);
     assert_int_equal(read.base.configuration_index, 1);
@@ -491,16 +491,17 @@ static void a_corrupt_install_record_is_rejected_and_nothing_is_changed(void **s
     assert_true(vxc_slice_equal(read.base.configuration, configuration));
     assert_false(read.keep_log);
     for (size_t size = 0; size < bytes.size; size++) {
-        assert_int_equal(vxc_install_decode(vxc_slice(bytes.data, size), &read, &f.err),
+        assert_int_equal(vxc_install_intent_decode(vxc_slice(bytes.data, size), &read, &f.err),
                          VXC_ECORRUPT);
     }
     for (size_t at = 0; at < bytes.size; at++) {
         bytes.data[at] ^= 0x10;
-        assert_int_equal(vxc_install_decode(vxc_buffer_slice(&bytes), &read, &f.err), VXC_ECORRUPT);
+        assert_int_equal(vxc_install_intent_decode(vxc_buffer_slice(&bytes), &read, &f.err),
+                         VXC_ECORRUPT);
         bytes.data[at] ^= 0x10;
     }
     make_node(&f);
-    assert_int_equal(vxc_install_plan(f.data, &plan, NULL, &f.err), 0);
+    assert_int_equal(vxc_install_write_intent(f.data, &plan, NULL, &f.err), 0);
     assert_int_equal(truncate(path_in(&f, "install"), 70), 0);
     assert_int_equal(vxc_install_finish(f.data, NODE, NULL, &installed, &f.err), VXC_ECORRUPT);
     assert_non_null(strstr(f.err.text, "/install"));

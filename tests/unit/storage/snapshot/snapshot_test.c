@@ -153,10 +153,10 @@ static void fill(struct vxc_store *store, uint64_t id, uint32_t count, uint64_t 
 
     for (uint32_t i = 0; i <= count; i++) {
         vxc_row_key_begin(&keys[i]);
-        vxc_row_key_u64(&keys[i], id);
+        vxc_row_key_append_u64(&keys[i], id);
         if (i > 0) {
-            vxc_row_key_u64(&keys[i], 1);
-            vxc_row_key_u64(&keys[i], i);
+            vxc_row_key_append_u64(&keys[i], 1);
+            vxc_row_key_append_u64(&keys[i], i);
             memset(values[i], (int)((uint8_t)i ^ first), sizeof values[i]);
         } else {
             vxc_store_u64(values[i], 1); /* the header: generation, and the slot of the digest */
@@ -167,7 +167,7 @@ static void fill(struct vxc_store *store, uint64_t id, uint32_t count, uint64_t 
     }
     commit_array(store, changes, count + 1, &meta);
     vxc_store_wait(store);
-    assert_true(vxc_store_collect(store));
+    assert_true(vxc_store_collect_finished_commit(store));
     free(changes);
     free(keys);
     free(values);
@@ -809,7 +809,7 @@ static int edit(void *data, struct vxc_store *store, const struct vxc_snapshot_m
     meta.configuration_index = meta.applied_index;
     meta.configuration = vxc_slice_of_string("alone");
     commit_array(store, NULL, 0, &meta);
-    assert_true(vxc_store_collect(store));
+    assert_true(vxc_store_collect_finished_commit(store));
     return h->edit_result == 0 ? 0 : vxc_error_set(err, h->edit_result, "planted");
 }
 

@@ -45,7 +45,7 @@ static int setup(void **state)
     (void)state;
     spool = vxc_spool_create(START);
     assert_int_equal(pthread_create(&writer, NULL, write_all, NULL), 0);
-    assert_int_equal(vxc_spool_await(spool, START + RING), START + RING);
+    assert_int_equal(vxc_spool_wait_for_offset(spool, START + RING), START + RING);
     return 0;
 }
 
@@ -64,7 +64,7 @@ static void read_range(uint64_t from, uint64_t to, bool releases)
         const size_t size = to - at < sizeof piece ? (size_t)(to - at) : sizeof piece;
         size_t equal = 0;
 
-        assert_true(vxc_spool_await(spool, at + size) >= at + size);
+        assert_true(vxc_spool_wait_for_offset(spool, at + size) >= at + size);
         assert_int_equal(vxc_spool_get(spool, at, piece, size, NULL), 0);
         while (equal < size && piece[equal] == byte_at(at + equal)) {
             equal++;
@@ -72,7 +72,7 @@ static void read_range(uint64_t from, uint64_t to, bool releases)
         assert_int_equal(equal, size);
         if (releases) {
             assert_true(vxc_spool_range(spool).end <= at + RING);
-            vxc_spool_release(spool, at + size);
+            vxc_spool_discard_before(spool, at + size);
         }
     }
 }
@@ -93,8 +93,8 @@ static void after_a_spill_the_writer_does_not_wait(void **state)
     (void)state;
     test_directory(directory, sizeof directory, "spool");
     read_range(START, START + 1000, true);
-    assert_int_equal(vxc_spool_await(spool, START + 1000 + RING), START + 1000 + RING);
-    assert_int_equal(vxc_spool_spill(spool, directory, NULL), 0);
+    assert_int_equal(vxc_spool_wait_for_offset(spool, START + 1000 + RING), START + 1000 + RING);
+    assert_int_equal(vxc_spool_spill_to_file(spool, directory, NULL), 0);
     assert_int_equal(pthread_join(writer, NULL), 0);
     assert_int_equal(writer_rv, 0);
     assert_int_equal(vxc_spool_range(spool).spilled_bytes, END - START - 1000 - RING);
@@ -108,7 +108,7 @@ static void closing_wakes_the_writer_and_keeps_the_bytes(void **state)
     vxc_spool_close(spool);
     assert_int_equal(pthread_join(writer, NULL), 0);
     assert_int_equal(writer_rv, VXC_ECANCELED);
-    assert_int_equal(vxc_spool_await(spool, UINT64_MAX), START + RING);
+    assert_int_equal(vxc_spool_wait_for_offset(spool, UINT64_MAX), START + RING);
     read_range(START, START + RING, false);
 }
 

@@ -93,7 +93,7 @@ static void commit_map(size_t elements, bool deleted)
                                   .value = vxc_slice(zeros, VXC_ROW_HEADER_SIZE_MIN),
                                   .deleted = deleted};
     commit_array(f.store, changes, elements + 1, &meta);
-    assert_true(vxc_store_collect(f.store));
+    assert_true(vxc_store_collect_finished_commit(f.store));
 }
 
 /* One commit writes the pages in key order. Every eighth value is in an overflow page. */
@@ -353,7 +353,7 @@ static void a_file_that_is_read_once_keeps_only_its_end_cached(void **state)
         assert_int_equal(getrusage(RUSAGE_SELF, &f.before), 0);
         for (uint64_t at = 0; at < SIZE; at += sizeof chunk) {
             assert_int_equal(pread(fd, chunk, sizeof chunk, (off_t)at), sizeof chunk);
-            vxc_disk_drop_behind(fd, at, at + sizeof chunk);
+            vxc_disk_drop_cache_behind(fd, at, at + sizeof chunk);
         }
     }
     assert_int_equal(getrusage(RUSAGE_SELF, &now), 0);

@@ -9,8 +9,8 @@ static struct vxc_row_key make_key(uint64_t id, const void *user, size_t size)
     struct vxc_row_key key;
 
     vxc_row_key_begin(&key);
-    vxc_row_key_u64(&key, id);
-    vxc_row_key_user(&key, vxc_slice(user, size));
+    vxc_row_key_append_u64(&key, id);
+    vxc_row_key_append_user_key(&key, vxc_slice(user, size));
     return key;
 }
 

@@ -30,10 +30,10 @@ static void a_map_entry_round_trips(void **state)
     for (size_t i = 0; i < sizeof entries / sizeof entries[0]; i++) {
         struct vxc_buffer line = {0};
         struct vxc_entry_line entry;
-        const struct vxc_entry written = {.kind = VXC_ENTRY_OF_MAP,
-                                          .key = entries[i].key,
-                                          .value = entries[i].value,
-                                          .ttl_ms = entries[i].ttl_ms};
+        const struct vxc_entry_to_write written = {.kind = VXC_ENTRY_OF_MAP,
+                                                   .key = entries[i].key,
+                                                   .value = entries[i].value,
+                                                   .ttl_ms = entries[i].ttl_ms};
         assert_int_equal(vxc_entry_line_write(&line, &written), 0);
         assert_int_equal(line.data[line.size - 1], '\n');
         assert_int_equal(vxc_entry_line_read(VXC_ENTRY_OF_MAP, vxc_buffer_slice(&line), &entry), 0);

@@ -27,24 +27,24 @@ static void a_recognized_file_format_gets_a_conversion_command(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
-        struct vxc_remedy remedy;
-        assert_true(vxc_remedy_of_lines(vxc_slice_of_string(files[i][0]), VXC_ENCODING_UTF8, true,
-                                        &remedy));
+        struct vxc_input_remedy remedy;
+        assert_true(vxc_input_remedy_for_format(vxc_slice_of_string(files[i][0]), VXC_ENCODING_UTF8,
+                                                true, &remedy));
         assert_string_equal(remedy.command, files[i][1]);
     }
 }
 
 static void the_csv_conversion_command_uses_the_detected_delimiter(void **state)
 {
-    struct vxc_remedy remedy;
+    struct vxc_input_remedy remedy;
 
     (void)state;
-    assert_true(
-        vxc_remedy_of_lines(vxc_slice_of_string("a;b,c;d\n"), VXC_ENCODING_UTF8, true, &remedy));
+    assert_true(vxc_input_remedy_for_format(vxc_slice_of_string("a;b,c;d\n"), VXC_ENCODING_UTF8,
+                                            true, &remedy));
     assert_non_null(strstr(remedy.command, "delimiter=\";\""));
     assert_null(strstr(remedy.command, "[1:]"));
-    assert_true(vxc_remedy_of_lines(vxc_slice_of_string("\"Key\"\t\"Value\"\r\na\tb"),
-                                    VXC_ENCODING_UTF16LE, true, &remedy));
+    assert_true(vxc_input_remedy_for_format(vxc_slice_of_string("\"Key\"\t\"Value\"\r\na\tb"),
+                                            VXC_ENCODING_UTF16LE, true, &remedy));
     assert_non_null(strstr(remedy.command, "delimiter=\"\\t\""));
     assert_non_null(strstr(remedy.command, "utf-16"));
     assert_non_null(strstr(remedy.command, "[1:]"));
@@ -57,9 +57,9 @@ static void a_malformed_line_gets_no_conversion_command(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
-        struct vxc_remedy remedy;
-        assert_false(
-            vxc_remedy_of_lines(vxc_slice_of_string(files[i]), VXC_ENCODING_UTF8, true, &remedy));
+        struct vxc_input_remedy remedy;
+        assert_false(vxc_input_remedy_for_format(vxc_slice_of_string(files[i]), VXC_ENCODING_UTF8,
+                                                 true, &remedy));
     }
 }
 

@@ -201,14 +201,14 @@ static void escaping_multiline_text_preserves_line_breaks_and_tabs(void **state)
 static void an_incomplete_trailing_utf8_sequence_or_crlf_is_detected(void **state)
 {
     (void)state;
-    assert_int_equal(vxc_text_incomplete_size(S("")), 0);
-    assert_int_equal(vxc_text_incomplete_size(S("a")), 0);
-    assert_int_equal(vxc_text_incomplete_size(S("a\r")), 1);
-    assert_int_equal(vxc_text_incomplete_size(S("\xc3")), 1);
-    assert_int_equal(vxc_text_incomplete_size(S("\xc3\xa4")), 0);
-    assert_int_equal(vxc_text_incomplete_size(S("a\xf0\x9f\x98")), 3);
-    assert_int_equal(vxc_text_incomplete_size(S("\xf0\x9f\x98\x80")), 0);
-    assert_int_equal(vxc_text_incomplete_size(S("\x80\x80")), 0);
+    assert_int_equal(vxc_text_incomplete_suffix_size(S("")), 0);
+    assert_int_equal(vxc_text_incomplete_suffix_size(S("a")), 0);
+    assert_int_equal(vxc_text_incomplete_suffix_size(S("a\r")), 1);
+    assert_int_equal(vxc_text_incomplete_suffix_size(S("\xc3")), 1);
+    assert_int_equal(vxc_text_incomplete_suffix_size(S("\xc3\xa4")), 0);
+    assert_int_equal(vxc_text_incomplete_suffix_size(S("a\xf0\x9f\x98")), 3);
+    assert_int_equal(vxc_text_incomplete_suffix_size(S("\xf0\x9f\x98\x80")), 0);
+    assert_int_equal(vxc_text_incomplete_suffix_size(S("\x80\x80")), 0);
 }
 
 static void integer_parsing_rejects_overflow_and_stray_characters(void **state)
@@ -240,14 +240,14 @@ static void a_near_word_is_suggested_and_a_far_one_is_not(void **state)
     const size_t count = sizeof words / sizeof words[0];
 
     (void)state;
-    assert_string_equal(vxc_text_suggest("gte", words, count), "get");
-    assert_string_equal(vxc_text_suggest("timout", words, count), "timeout");
-    assert_string_equal(vxc_text_suggest("ent", words, count), "entries");
-    assert_string_equal(vxc_text_suggest("removeif", words, count), "remove-if");
-    assert_null(vxc_text_suggest("banana", words, count));
-    assert_null(vxc_text_suggest("x", words, count));
-    assert_null(vxc_text_suggest("a-word-that-is-longer-than-any-command-or-option-could-ever-be",
-                                 words, count));
+    assert_string_equal(vxc_text_suggest_spelling("gte", words, count), "get");
+    assert_string_equal(vxc_text_suggest_spelling("timout", words, count), "timeout");
+    assert_string_equal(vxc_text_suggest_spelling("ent", words, count), "entries");
+    assert_string_equal(vxc_text_suggest_spelling("removeif", words, count), "remove-if");
+    assert_null(vxc_text_suggest_spelling("banana", words, count));
+    assert_null(vxc_text_suggest_spelling("x", words, count));
+    assert_null(vxc_text_suggest_spelling(
+        "a-word-that-is-longer-than-any-command-or-option-could-ever-be", words, count));
 }
 
 static void a_timestamp_needs_a_valid_date_and_a_zone(void **state)

@@ -364,9 +364,9 @@ static void a_completed_failover_is_not_repeated_without_a_quorum(void **state)
 /* The member accepts a second failover whose survey had ended before the first one completed. */
 static void promise_next_epoch(struct cluster *c, uint64_t id)
 {
-    const struct vxc_peer_survey survey = {.promise_term = vxc_epoch_first_term(3, 1) + 1};
+    const struct vxc_peer_failover_poll survey = {.promise_term = vxc_epoch_first_term(3, 1) + 1};
 
-    (void)vxc_replica_on_survey(c->worlds[id].replica, 4, &survey);
+    (void)vxc_replica_on_failover_poll(c->worlds[id].replica, 4, &survey);
     turns(c, 3 * SECOND);
     assert_true(status_of(c, id).failover_incomplete);
 }
@@ -484,7 +484,8 @@ static void a_coordinator_that_learns_of_a_newer_epoch_gives_up(void **state)
         vxc_replica_failover(c.worlds[4].replica, "b", VXC_FAILOVER_IGNORE_ACTIVE, NULL), 0);
     turns(&c, SECOND); /* the survey continues, because it has no majority */
     c.cut[4][2] = c.cut[4][3] = false;
-    for (const uint64_t polls = c.carried[VXC_PEER_SURVEY]; c.carried[VXC_PEER_SURVEY] == polls;) {
+    for (const uint64_t polls = c.carried[VXC_PEER_FAILOVER_POLL];
+         c.carried[VXC_PEER_FAILOVER_POLL] == polls;) {
         cluster_turn(&c);
     }
     isolate(&c, 4, false);
@@ -521,20 +522,21 @@ static void rival_primaries_of_separate_failovers_reject_each_others_messages(vo
  * would elect itself, and lead the new epoch without the failover command. */
 static void a_sole_voter_refuses_to_promise_a_new_epoch(void **state)
 {
-    struct vxc_peer_message message = {.type = VXC_PEER_SURVEY,
-                                       .peer = 2,
-                                       .survey = {.promise_term = vxc_epoch_first_term(2, 0) + 1}};
+    struct vxc_peer_message message = {
+        .type = VXC_PEER_FAILOVER_POLL,
+        .peer = 2,
+        .failover_poll = {.promise_term = vxc_epoch_first_term(2, 0) + 1}};
     struct cluster c;
 
     (void)state;
     create(&c, "aa");
     assert_int_equal(vxc_replica_receive(c.worlds[1].replica, &message), 0);
     assert_int_equal(vxc_replica_epoch(c.worlds[1].replica), 1);
-    while (message.type != VXC_PEER_SURVEY_RESULT) {
+    while (message.type != VXC_PEER_FAILOVER_POLL_RESULT) {
         assert_true(vxc_replica_next_message(c.worlds[1].replica, 2, c.frame_bytes, &message));
     }
-    assert_false(message.survey_result.flags & VXC_SURVEY_PROMISED);
-    assert_true(message.survey_result.flags & VXC_SURVEY_CANNOT_STORE);
+    assert_false(message.failover_poll_result.flags & VXC_POLLED_PROMISED);
+    assert_true(message.failover_poll_result.flags & VXC_POLLED_CANNOT_STORE);
     cluster_destroy(&c);
 }
 

@@ -247,7 +247,7 @@ static void every_member_retains_the_log_since_the_last_backup(void **state)
     write_segments(&c, 4);
     for (uint64_t id = 1; id <= VOTERS; id++) {
         assert_int_equal(vxc_log_first_index(c.worlds[id].log), 1); /* no backup is known yet */
-        vxc_replica_set_backup(c.worlds[id].replica, index, 0);
+        vxc_replica_set_last_backup(c.worlds[id].replica, index, 0);
     }
     turns(&c, 100);
     restart_voters(&c);
@@ -276,7 +276,7 @@ static void retained_log_is_released_if_a_backup_or_snapshot_needs_space(void **
     vxc_replica_status(c.worlds[1].replica, &status);
     assert_true(status.headroom_bytes + VXC_DISK_FLOOR_BYTES + VXC_DISK_HYSTERESIS_BYTES >
                 disk_free + 2 * SEGMENT); /* it counts as free */
-    vxc_replica_set_backup(c.worlds[1].replica, 0, 2 * disk_free);
+    vxc_replica_set_last_backup(c.worlds[1].replica, 0, 2 * disk_free);
     vxc_replica_set_snapshot_shortage(c.worlds[2].replica, VXC_ENOSPC);
     turns(&c, 100);
     assert_int_equal(vxc_replica_retained_bytes(c.worlds[1].replica), 0);
@@ -324,7 +324,7 @@ static void the_log_held_for_a_snapshot_counts_toward_the_limit(void **state)
     crash(&c, STANDBY);
     write_segments(&c, 5);
     assert_int_equal(vxc_replica_retained_bytes(replica), 3 * SEGMENT);
-    vxc_replica_hold_log(replica, vxc_log_last_index(c.worlds[id].log));
+    vxc_replica_keep_log_after(replica, vxc_log_last_index(c.worlds[id].log));
     write_segments(&c, 3);
     assert_int_equal(vxc_replica_retained_bytes(replica), 0);
     cluster_destroy(&c);
@@ -454,9 +454,9 @@ static void a_remote_transferee_is_announced_once_it_has_the_whole_log(void **st
     struct vxc_replica *replica = begin_transfer(&c, "b", &heir);
 
     (void)state;
-    assert_true(vxc_replica_prepares_remote_transfer(replica));
+    assert_true(vxc_replica_is_preparing_site_transfer(replica));
     assert_int_equal(vxc_replica_remote_transferee(replica), 0);
-    for (int i = 0; vxc_replica_prepares_remote_transfer(replica); i++) {
+    for (int i = 0; vxc_replica_is_preparing_site_transfer(replica); i++) {
         assert_true(i < TURNS_MAX);
         cluster_turn(&c);
     }
@@ -478,7 +478,7 @@ static void a_local_transferee_is_not_announced_in_advance(void **state)
     (void)state;
     for (int i = 0; vxc_replica_is_primary(replica); i++) {
         assert_true(i < TURNS_MAX);
-        assert_false(vxc_replica_prepares_remote_transfer(replica));
+        assert_false(vxc_replica_is_preparing_site_transfer(replica));
         assert_int_equal(vxc_replica_remote_transferee(replica), 0);
         cluster_turn(&c);
     }

@@ -59,7 +59,7 @@ static uint64_t longest_run(uint64_t final_txnid)
 {
     MDB_txn *txn = begin_lmdb(f.env, MDB_RDONLY);
     struct vxc_lmdb_free_set set;
-    struct vxc_lmdb_run run = {0};
+    struct vxc_lmdb_page_run run = {0};
     uint64_t longest = 0, total = 0;
 
     assert_lmdb(vxc_lmdb_free_set_read(txn, final_txnid, &set));
@@ -157,7 +157,7 @@ static void a_large_value_takes_the_predicted_pages(void **state)
 
         put(txn, 0, size);
         assert_lmdb(mdb_stat(txn, f.dbi, &stat));
-        assert_int_equal(stat.ms_overflow_pages, vxc_pages_for_value(f.page_size, size));
+        assert_int_equal(stat.ms_overflow_pages, vxc_pages_overflow_count(f.page_size, size));
         mdb_txn_abort(txn);
     }
 }

@@ -284,7 +284,7 @@ static void a_blocked_commit_continues_when_the_holder_dies(void **state)
     (void)state;
     kill_tool(block_a_commit());
     vxc_store_wait(f.store);
-    assert_true(vxc_store_collect(f.store));
+    assert_true(vxc_store_collect_finished_commit(f.store));
     assert_int_equal(vxc_store_meta(f.store)->applied_index, 1);
 }
 
@@ -295,7 +295,7 @@ static void a_blocked_commit_does_not_prevent_a_sync(void **state)
     (void)state;
     kill_tool(block_a_commit());
     vxc_store_wait(f.store);
-    assert_true(vxc_store_collect(f.store));
+    assert_true(vxc_store_collect_finished_commit(f.store));
 
     const pid_t next = start_tool(HOLDS_WRITER_MUTEX);
     commit_array(f.store, NULL, 0, &(struct vxc_store_meta){.applied_index = 2});
@@ -357,10 +357,10 @@ static void a_reader_lock_on_the_same_device_is_preferred(void **state)
     join_path(f.lock, f.path, "lock.mdb");
     assert_int_equal(stat(f.lock, &st), 0);
     add_reader_lock(100, st.st_dev + 1, st.st_ino);
-    assert_int_equal(vxc_store_reader_process(f.store, 17), 100); /* as on btrfs */
+    assert_int_equal(vxc_store_translate_reader_pid(f.store, 17), 100); /* as on btrfs */
     add_reader_lock(200, st.st_dev, st.st_ino);
     add_reader_lock(300, st.st_dev + 2, st.st_ino);
-    assert_int_equal(vxc_store_reader_process(f.store, 17), 200);
+    assert_int_equal(vxc_store_translate_reader_pid(f.store, 17), 200);
     f.locks[0] = '\0';
 }
 

@@ -75,7 +75,7 @@ static void commit(struct fixture *f, uint64_t from, size_t count, bool deleted)
     }
     commit_array(f->store, changes, count, &meta);
     vxc_store_wait(f->store);
-    assert_true(vxc_store_collect(f->store));
+    assert_true(vxc_store_collect_finished_commit(f->store));
 }
 
 static void run(const struct fixture *f, const char *command)
@@ -154,13 +154,13 @@ static void expect_all(struct fixture *f)
 
 static void collect_until_smaller(struct fixture *f)
 {
-    struct pollfd ready = {.fd = vxc_store_fd(f->store), .events = POLLIN};
+    struct pollfd ready = {.fd = vxc_store_completion_fd(f->store), .events = POLLIN};
     struct vxc_store_stats stats = {0};
 
     for (const time_t start_s = test_now_s(); stats.compactions_total == 0;
          test_check_hang(start_s)) {
         (void)poll(&ready, 1, 20);
-        (void)vxc_store_collect(f->store);
+        (void)vxc_store_collect_finished_commit(f->store);
         vxc_store_stats(f->store, &stats);
     }
     assert_int_equal(stats.compactions_total, 1);
@@ -419,7 +419,7 @@ static void commit_sized(struct fixture *f, uint64_t from, size_t count, size_t 
     static struct vxc_store_change changes[SPARSE];
     static const uint8_t text[LARGE];
     const struct vxc_store_meta meta = {.applied_index = ++f->index, .applied_term = 1};
-    struct pollfd ready = {.fd = vxc_store_fd(f->store), .events = POLLIN};
+    struct pollfd ready = {.fd = vxc_store_completion_fd(f->store), .events = POLLIN};
 
     for (size_t i = 0; i < count / step; i++) {
         vxc_store_be64(keys[i], from + i * step);
@@ -429,7 +429,7 @@ static void commit_sized(struct fixture *f, uint64_t from, size_t count, size_t 
                                                .deleted = size == 0};
     }
     commit_array(f->store, changes, count / step, &meta);
-    for (const time_t start_s = test_now_s(); !vxc_store_collect(f->store);
+    for (const time_t start_s = test_now_s(); !vxc_store_collect_finished_commit(f->store);
          test_check_hang(start_s)) {
         (void)poll(&ready, 1, 20);
     }

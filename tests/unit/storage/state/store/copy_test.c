@@ -77,7 +77,7 @@ static void change_rows(void)
             .deleted = random_below(&f.random, 3) == 0};
     }
     commit_array(f.store, changes, CHANGES, &meta);
-    assert_true(vxc_store_collect(f.store));
+    assert_true(vxc_store_collect_finished_commit(f.store));
 }
 
 static void fill(void)

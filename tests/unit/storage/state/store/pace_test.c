@@ -25,8 +25,8 @@ static atomic_uint_least64_t clock_us;
 
 __typeof__(vxc_clock_now_us) __wrap_vxc_clock_now_us;
 __typeof__(usleep) __wrap_usleep;
-__typeof__(vxc_disk_write_out_range) __real_vxc_disk_write_out_range,
-    __wrap_vxc_disk_write_out_range;
+__typeof__(vxc_disk_write_back_range) __real_vxc_disk_write_back_range,
+    __wrap_vxc_disk_write_back_range;
 
 uint64_t __wrap_vxc_clock_now_us(void)
 {
@@ -39,20 +39,20 @@ int __wrap_usleep(useconds_t us)
     return 0;
 }
 
-int __wrap_vxc_disk_write_out_range(int fd, uint64_t offset, uint64_t size)
+int __wrap_vxc_disk_write_back_range(int fd, uint64_t offset, uint64_t size)
 {
     clock_us += f.slice_us;
     f.slices++;
     f.written_to += offset == f.written_to ? size : 0;
     f.slice_bytes_max = size > f.slice_bytes_max ? size : f.slice_bytes_max;
     if (f.slices == EVENT_SLICE && f.event == HURRY) {
-        vxc_store_hurry(f.store);
+        vxc_store_expedite_commit(f.store);
     }
     if (f.slices == EVENT_SLICE && f.event == DISK_FULL) {
         errno = ENOSPC;
         return VXC_ENOSPC;
     }
-    return __real_vxc_disk_write_out_range(fd, offset, size);
+    return __real_vxc_disk_write_back_range(fd, offset, size);
 }
 
 static int open_store(void **state)
@@ -85,7 +85,7 @@ static void commit(size_t rows)
     static uint8_t value[VALUE_SIZE];
     static struct vxc_store_change changes[MANY_ROWS];
     const struct vxc_store_meta meta = {.applied_index = ++f.index, .applied_term = 1};
-    struct pollfd done = {.fd = vxc_store_fd(f.store), .events = POLLIN};
+    struct pollfd done = {.fd = vxc_store_completion_fd(f.store), .events = POLLIN};
 
     value[0]++;
     for (size_t i = 0; i < rows; i++) {
@@ -97,7 +97,7 @@ static void commit(size_t rows)
     }
     f.slices = 0;
     commit_array(f.store, changes, rows, &meta);
-    while (!vxc_store_collect(f.store)) {
+    while (!vxc_store_collect_finished_commit(f.store)) {
         assert_int_equal(poll(&done, 1, HANG_MS), 1);
     }
     for (size_t i = 0; i < rows; i++) {
@@ -112,7 +112,7 @@ static void commit(size_t rows)
 
 static void commit_paced(size_t rows)
 {
-    vxc_store_pace(f.store, true);
+    vxc_store_set_commit_pacing(f.store, true);
     commit(rows);
 }
 

@@ -38,7 +38,8 @@ static void fill_disk(uint64_t left)
 
     join_path(path, f.directory, "other");
     fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    assert_int_equal(posix_fallocate(fd, 0, (off_t)(vxc_capacity_of(f.directory).free - left)), 0);
+    assert_int_equal(
+        posix_fallocate(fd, 0, (off_t)(vxc_capacity_of_file_system(f.directory).free - left)), 0);
     assert_int_equal(close(fd), 0);
 }
 
@@ -96,14 +97,14 @@ static void expect_compaction(uint32_t page_size, bool at_open)
     }
     f.store = open_state(
         f.path, (struct vxc_store_options){.reserve_bytes = RESERVE, .compact_at_open = at_open});
-    vxc_store_set_claimed(f.store, 0);
+    vxc_store_set_keep_free_bytes(f.store, 0);
     for (const time_t start_s = test_now_s(); !at_open && compactions() == 0;
          test_check_hang(start_s)) {
         const struct vxc_store_space now = space();
 
         assert_true(now.reusable + now.disk_free >= (uint64_t)(VALUES - 1) * VXC_MIB);
         (void)poll(NULL, 0, 1);
-        (void)vxc_store_collect(f.store);
+        (void)vxc_store_collect_finished_commit(f.store);
     }
     assert_int_equal(compactions(), 1);
     assert_int_equal(space().preallocated, RESERVE);

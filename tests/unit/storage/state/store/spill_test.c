@@ -98,7 +98,7 @@ static void most_pages_are_spilled_early_but_visible_only_after_the_commit(void 
     (void)snprintf(path, sizeof path, "%s/state", directory);
     assert_int_equal(vxc_store_open(path, &options, &store, &err), 0);
     start_commit(store, 0);
-    assert_true(vxc_store_collect(store));
+    assert_true(vxc_store_collect_finished_commit(store));
     assert_true(file_bytes() > ROWS * VALUE_SIZE);
     assert_true(bytes_before_commit > file_bytes() * 4 / 5);
     check_rows(store, 0);
@@ -106,10 +106,10 @@ static void most_pages_are_spilled_early_but_visible_only_after_the_commit(void 
     for (uint64_t round = 1; round < 3; round++) {
         commits_fail = true;
         start_commit(store, round);
-        assert_false(vxc_store_collect(store));
+        assert_false(vxc_store_collect_finished_commit(store));
         check_rows(store, round - 1);
         commits_fail = false;
-        assert_true(vxc_store_collect(store));
+        assert_true(vxc_store_collect_finished_commit(store));
         check_rows(store, round);
     }
     vxc_store_close(store);
@@ -138,7 +138,7 @@ static void page_buffers_stay_within_their_limit_at_each_page_size(void **state)
                                                    .value = vxc_slice(value, page_size / 2)};
         }
         commit_array(store, changes, rows, &(struct vxc_store_meta){.applied_index = 1});
-        assert_true(vxc_store_collect(store));
+        assert_true(vxc_store_collect_finished_commit(store));
         assert_in_range(file_bytes() - bytes_before_commit, 0, options.buffer_bytes_max);
         vxc_store_close(store);
         remove_folder_of_test(directory);
@@ -164,7 +164,7 @@ static void overwrites_spill_according_to_the_pages_they_dirty(void **state)
         create_state(path, directory, 4 * VXC_KIB);
         store = open_state(path, options);
         start_commit(store, 0);
-        assert_true(vxc_store_collect(store));
+        assert_true(vxc_store_collect_finished_commit(store));
         for (size_t i = 0; i < rows; i++) {
             changes[i].key = vxc_slice(keys[i * cases[k].stride], sizeof keys[i]);
             changes[i].value = vxc_slice(value, cases[k].value_size);
@@ -172,7 +172,7 @@ static void overwrites_spill_according_to_the_pages_they_dirty(void **state)
         before = file_bytes();
         spills = spilled_bytes_max = 0;
         commit_array(store, changes, rows, &(struct vxc_store_meta){.applied_index = 2});
-        assert_true(vxc_store_collect(store));
+        assert_true(vxc_store_collect_finished_commit(store));
         assert_in_range(spilled_bytes_max, 1, VXC_MIB + VXC_MIB / 8); /* with the branch pages */
         assert_in_range(spills, 1, 4 * (file_bytes() - before) / VXC_MIB);
         vxc_store_close(store);

@@ -121,7 +121,7 @@ static void commit_index(struct fixture *f, struct changes *c, uint64_t index)
 
     commit_array(f->store, c->items, c->count, &meta);
     vxc_store_wait(f->store);
-    assert_true(vxc_store_collect(f->store));
+    assert_true(vxc_store_collect_finished_commit(f->store));
     free_changes(c);
 }
 
@@ -170,8 +170,8 @@ static void a_new_state_is_empty_and_commits_survive_a_reopen(void **state)
     assert_true(vxc_store_busy(f.store));
     vxc_store_wait(f.store);
     assert_true(vxc_store_busy(f.store));
-    assert_true(vxc_store_collect(f.store));
-    assert_false(vxc_store_collect(f.store));
+    assert_true(vxc_store_collect_finished_commit(f.store));
+    assert_false(vxc_store_collect_finished_commit(f.store));
     assert_false(vxc_store_busy(f.store));
     free_changes(&c);
     for (int round = 0; round < 2; round++) {
@@ -250,7 +250,7 @@ static void clear_and_destroy_drop_elements_at_once_and_delete_their_rows_later(
     commit_index(&f, &c, 2);
     assert_int_equal(vxc_store_digest(f.store), digest);
     reopen_store(&f); /* garbage survives a restart */
-    while (vxc_store_reclaim(f.store)) {
+    while (vxc_store_delete_garbage_rows(f.store)) {
     }
     assert_int_equal(count_rows(&f, VXC_DB_MAPS), 4);
     assert_int_equal(count_rows(&f, VXC_DB_GARBAGE), 0);
@@ -259,7 +259,7 @@ static void clear_and_destroy_drop_elements_at_once_and_delete_their_rows_later(
     add_header(&c, 2, 0);
     commit_index(&f, &c, 4);
     assert_int_equal(vxc_store_digest(f.store), 0);
-    while (vxc_store_reclaim(f.store)) {
+    while (vxc_store_delete_garbage_rows(f.store)) {
     }
     assert_int_equal(count_rows(&f, VXC_DB_MAPS), 0);
     deinit(&f);
@@ -302,7 +302,7 @@ static void a_sync_reports_the_synced_index(void **state)
         assert_int_equal(stats.synced_index, 0);
         vxc_store_sync(f.store);
         vxc_store_wait(f.store);
-        assert_false(vxc_store_collect(f.store));
+        assert_false(vxc_store_collect_finished_commit(f.store));
         vxc_store_stats(f.store, &stats);
         assert_int_equal(stats.synced_index, 9);
         deinit(&f);
@@ -354,11 +354,11 @@ static void a_commit_on_a_full_disk_is_retried_until_space_is_available(void **s
     commit_array(f.store, c.items, c.count, &meta);
     wait_for_no_space(&f);
     assert_true(vxc_store_busy(f.store));
-    assert_false(vxc_store_collect(f.store));
+    assert_false(vxc_store_collect_finished_commit(f.store));
     assert_int_equal(vxc_store_meta(f.store)->applied_index, 0);
     assert_int_equal(setrlimit(RLIMIT_FSIZE, &before), 0);
     vxc_store_wait(f.store);
-    assert_true(vxc_store_collect(f.store));
+    assert_true(vxc_store_collect_finished_commit(f.store));
     vxc_store_stats(f.store, &stats);
     assert_false(stats.no_space);
     free_changes(&c);
@@ -417,7 +417,7 @@ static void a_full_lmdb_map_is_reported_and_the_table_can_be_freed(void **state)
         }
         vxc_table_freeze(table, &meta);
         wait_for_no_space(&f);
-        assert_false(vxc_store_collect(f.store));
+        assert_false(vxc_store_collect_finished_commit(f.store));
         vxc_store_stats(f.store, &stats);
         assert_true(stats.no_space);
         vxc_table_free(table);
@@ -601,7 +601,8 @@ static void wait_for_renewal(struct fixture *f, uint64_t count)
             fail_msg("the memory of a large commit is kept");
         }
         (void)usleep(10000);
-        (void)vxc_store_collect(f->store); /* as a loop does whose descriptor is readable */
+        (void)vxc_store_collect_finished_commit(
+            f->store); /* as a loop does whose descriptor is readable */
         vxc_store_stats(f->store, &stats);
     } while (stats.reopens_total < count);
 }
@@ -627,8 +628,8 @@ static void memory_of_a_large_commit_is_released_once_no_read_is_open(void **sta
     assert_int_equal(vxc_store_cursor_open(f.store, VXC_DB_COUNTERS, all, all, &cursor, &f.err), 0);
     for (int i = 0; i < 700; i++) { /* longer than it waits after the last large commit */
         (void)usleep(10000);
-        (void)vxc_store_collect(f.store);
-        (void)vxc_store_collect(loaded.store);
+        (void)vxc_store_collect_finished_commit(f.store);
+        (void)vxc_store_collect_finished_commit(loaded.store);
         assert_int_equal(vxc_store_cursor_next(cursor, &key, &body, &f.err), 0);
     }
     vxc_store_stats(f.store, &stats);

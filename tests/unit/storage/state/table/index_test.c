@@ -136,7 +136,7 @@ static void a_cycle_of_sweeps_visits_every_row_once(void **state)
         vxc_index_insert(&index_, create(n), hash_of(n));
     }
     do {
-        visited += vxc_index_sweep(&index_, evicts_odd, &calls);
+        visited += vxc_index_evict_from_next_bucket(&index_, evicts_odd, &calls);
     } while (index_.hand.shard != 0 || index_.hand.bucket != 0);
     assert_int_equal(calls, ROWS);
     assert_int_equal(visited, ROWS);

@@ -28,7 +28,7 @@ static void check_get(struct driver *d)
     }
     row = model_find(&d->model, db, vxc_row_key_slice(&key));
     if (random_below(&d->random, 2) == 0) {
-        vxc_table_expect(d->table, db, vxc_row_key_slice(&key)); /* changes nothing */
+        vxc_table_prefetch_row(d->table, db, vxc_row_key_slice(&key)); /* changes nothing */
     }
     if (row == NULL) {
         assert_int_equal(vxc_table_get(d->table, db, vxc_row_key_slice(&key), &body),
@@ -51,20 +51,20 @@ static enum vxc_database random_prefix(struct driver *d, struct vxc_row_key *pre
         if (random_below(&d->random, 4) == 0) {
             return db; /* all objects */
         }
-        vxc_row_key_u64(prefix, object + 1);
+        vxc_row_key_append_u64(prefix, object + 1);
         if (d->generations[object] != 0 && random_below(&d->random, 5) != 0) {
-            vxc_row_key_u64(prefix, d->generations[object]);
+            vxc_row_key_append_u64(prefix, d->generations[object]);
             if (random_below(&d->random, 2) == 0) {
-                vxc_row_key_user(prefix, vxc_slice_of_string("key-1"));
+                vxc_row_key_append_user_key(prefix, vxc_slice_of_string("key-1"));
             }
         }
         return db;
     }
     db = plain_database(d);
     if (db == VXC_DB_META) {
-        vxc_row_key_u8(prefix, 'b'); /* the store's own rows are not in the model */
+        vxc_row_key_append_u8(prefix, 'b'); /* the store's own rows are not in the model */
     } else if (db != VXC_DB_DEADLINES && random_below(&d->random, 2) == 0) {
-        vxc_row_key_u8(prefix, (uint8_t)('a' + random_below(&d->random, 4)));
+        vxc_row_key_append_u8(prefix, (uint8_t)('a' + random_below(&d->random, 4)));
     }
     return db;
 }
@@ -224,7 +224,7 @@ static void step(struct driver *d)
         reap_front(d);
     } else if (dice < 935 && vxc_table_frozen_batches(d->table) < VXC_TABLE_FROZEN_MAX) {
         driver_freeze(d);
-    } else if (dice < 970 && vxc_store_collect(d->store)) {
+    } else if (dice < 970 && vxc_store_collect_finished_commit(d->store)) {
         driver_thaw(d);
     } else if (dice < 998) {
         vxc_table_end_turn(d->table);
@@ -283,7 +283,7 @@ static void table_agrees_with_a_naive_model_beyond_the_last_epoch(void **state)
                 check_get(&d);
             }
             if (vxc_table_frozen_batches(d.table) == VXC_TABLE_FROZEN_MAX) {
-                assert_true(vxc_store_collect(d.store));
+                assert_true(vxc_store_collect_finished_commit(d.store));
                 driver_thaw(&d);
             }
             driver_freeze(&d);
@@ -305,7 +305,7 @@ static void put_number(struct driver *d, enum vxc_database db, uint64_t number, 
     uint8_t *value = calloc(1, value_size + 1);
 
     vxc_row_key_begin(&key);
-    vxc_row_key_u64(&key, number);
+    vxc_row_key_append_u64(&key, number);
     vxc_table_put(d->table, db, vxc_row_key_slice(&key), vxc_slice("", 0),
                   vxc_slice(value, value_size));
     free(value);
@@ -372,7 +372,7 @@ static void clean_rows_stay_within_their_bound(void **state)
         put_number(&d, VXC_DB_COUNTERS, i, 100);
     }
     vxc_table_freeze(d.table, &(struct vxc_store_meta){.applied_index = 1});
-    assert_true(vxc_store_collect(d.store));
+    assert_true(vxc_store_collect_finished_commit(d.store));
     vxc_table_finish_commit(d.table);
     for (int i = 0; i < 20; i++) {
         vxc_table_end_turn(d.table);
@@ -397,7 +397,7 @@ static void preloaded_rows_are_found_without_the_store(void **state)
         put_number(&d, VXC_DB_COUNTERS, i, 10);
     }
     vxc_table_freeze(d.table, &(struct vxc_store_meta){.applied_index = 1});
-    assert_true(vxc_store_collect(d.store));
+    assert_true(vxc_store_collect_finished_commit(d.store));
     vxc_table_finish_commit(d.table);
     driver_close(&d);
     d.clean_bytes_max = VXC_MIB;
@@ -408,7 +408,7 @@ static void preloaded_rows_are_found_without_the_store(void **state)
         struct vxc_slice body;
 
         vxc_row_key_begin(&key);
-        vxc_row_key_u64(&key, i);
+        vxc_row_key_append_u64(&key, i);
         assert_int_equal(vxc_table_get(d.table, VXC_DB_COUNTERS, vxc_row_key_slice(&key), &body),
                          0);
         assert_int_equal(body.size, 10);
@@ -431,9 +431,9 @@ enum { BURST_ROWS = 5 * VXC_VIEW_RUN_ROWS + 1 };
 static struct vxc_slice burst_key(struct vxc_row_key *key, uint64_t number)
 {
     vxc_row_key_begin(key);
-    vxc_row_key_u64(key, 1); /* the id and the generation, in a database of objects */
-    vxc_row_key_u64(key, 1);
-    vxc_row_key_u64(key, number);
+    vxc_row_key_append_u64(key, 1); /* the id and the generation, in a database of objects */
+    vxc_row_key_append_u64(key, 1);
+    vxc_row_key_append_u64(key, number);
     return vxc_row_key_slice(key);
 }
 
@@ -469,7 +469,7 @@ static void a_burst_of_puts_is_sorted_incrementally_in_runs(void **state)
     (void)state;
     driver_init(&d, 1, true);
     for (size_t k = 0; k < sizeof databases / sizeof databases[0]; k++) {
-        const struct vxc_table_view *view = &d.table->dirty->views[databases[k]];
+        const struct vxc_table_sorted_view *view = &d.table->dirty->views[databases[k]];
 
         for (uint64_t i = 0; i < BURST_ROWS; i++) {
             struct vxc_row_key key;
@@ -503,7 +503,7 @@ static void the_first_row_is_found_quickly_behind_many_deleted_ones(void **state
         put_number(&d, VXC_DB_DEADLINES, i, 8);
     }
     vxc_table_freeze(d.table, &(struct vxc_store_meta){.applied_index = 1});
-    assert_true(vxc_store_collect(d.store));
+    assert_true(vxc_store_collect_finished_commit(d.store));
     vxc_table_finish_commit(d.table);
     for (uint64_t i = 0; i < ROWS; i++) { /* quadratic without the remembered ranges: minutes */
         struct vxc_slice key;
@@ -534,7 +534,7 @@ static void freeze_without_changes_commits_only_if_the_metadata_changed(void **s
     driver_init(&d, 1, true);
     vxc_table_freeze(d.table, &meta);
     assert_true(vxc_table_has_frozen_batch(d.table));
-    assert_true(vxc_store_collect(d.store));
+    assert_true(vxc_store_collect_finished_commit(d.store));
     vxc_table_finish_commit(d.table);
     assert_int_equal(vxc_store_meta(d.store)->applied_index, 7);
     vxc_table_freeze(d.table, &meta);
