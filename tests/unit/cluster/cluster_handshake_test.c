@@ -301,7 +301,7 @@ static void a_byte_order_mark_and_white_space_are_not_part_of_the_secret(void **
 }
 
 /* Earlier releases offer versions up to 3, and use the file as it is. */
-static void earlier_versions_prove_the_untrimmed_secret(void **state)
+static void the_proof_for_an_older_protocol_version_uses_the_untrimmed_secret(void **state)
 {
     static const char marked[] = "\xef\xbb\xbf" OLD " ";
     uint8_t expected[VXC_PROOF_SIZE];
@@ -346,7 +346,7 @@ int main(void)
         cmocka_unit_test(version_1_is_not_spoken_on_an_encrypted_connection),
         cmocka_unit_test(nodes_one_step_apart_in_a_secret_rotation_can_connect),
         cmocka_unit_test(a_byte_order_mark_and_white_space_are_not_part_of_the_secret),
-        cmocka_unit_test(earlier_versions_prove_the_untrimmed_secret),
+        cmocka_unit_test(the_proof_for_an_older_protocol_version_uses_the_untrimmed_secret),
         cmocka_unit_test(an_unauthenticated_refusal_raises_no_cluster_conflict),
     };
 

@@ -118,7 +118,7 @@ static int meet_founder(uint64_t id, uint32_t count)
     return rv;
 }
 
-static void a_conflict_blocks_elections_until_it_expires(void **state)
+static void a_founder_list_mismatch_blocks_elections_until_the_conflict_expires(void **state)
 {
     (void)state;
     c->founders = voters(3);
@@ -137,7 +137,8 @@ static void a_conflict_blocks_elections_until_it_expires(void **state)
     assert_false(vxc_link_must_drop_vote_message(&links[0], VXC_KIND_PEER_VOTE_RESULT));
 }
 
-static void an_anonymous_dialer_neither_stops_a_founder_nor_blocks_it(void **state)
+static void
+an_anonymous_peer_with_other_founders_neither_stops_a_node_nor_blocks_votes(void **state)
 {
     const struct vxc_configuration founders = voters(5);
     struct peer_identity who = {.id = 4, .is_anonymous = true, .has_cluster_id = true};
@@ -162,7 +163,8 @@ static void an_anonymous_dialer_neither_stops_a_founder_nor_blocks_it(void **sta
     vxc_buffer_free(&encoded);
 }
 
-static void an_anonymous_peer_needs_the_cluster_id_to_stop_a_member(void **state)
+static void
+a_refusal_by_an_anonymous_peer_stops_a_member_only_if_the_cluster_ids_match(void **state)
 {
     struct link link = {
         .cluster = c, .outgoing = true, .proof_accepted = true, .other.is_anonymous = true};
@@ -177,7 +179,7 @@ static void an_anonymous_peer_needs_the_cluster_id_to_stop_a_member(void **state
     assert_false(vxc_link_is_trusted_to_stop_node(&link));
 }
 
-static void conflicts_are_bounded_and_never_block_an_existing_cluster(void **state)
+static void identity_conflicts_are_capped_and_block_no_election_in_an_existing_cluster(void **state)
 {
     (void)state;
     own_id(ID_A);
@@ -200,7 +202,7 @@ static void an_empty_founder_cannot_win_against_a_member_with_data(void **state)
     assert_false(vxc_link_must_drop_vote_message(&links[1], VXC_KIND_PEER_VOTE_RESULT));
 }
 
-static void a_pinned_node_votes_only_for_its_cluster(void **state)
+static void a_node_with_a_pinned_cluster_id_votes_only_for_peers_with_that_id(void **state)
 {
     (void)state;
     c->is_pinned = true;
@@ -211,7 +213,8 @@ static void a_pinned_node_votes_only_for_its_cluster(void **state)
 }
 
 /* Two clusters with the same ids both list this node, and are founded at the same time. */
-static void open_links_never_serve_two_clusters(void **state)
+static void
+a_peer_link_is_closed_if_its_cluster_id_differs_from_the_nodes_or_another_links(void **state)
 {
     (void)state;
     vxc_link_on_cluster_id(&links[0], vxc_slice(ID_A, sizeof ID_A));
@@ -224,7 +227,8 @@ static void open_links_never_serve_two_clusters(void **state)
     assert_int_equal(conflicts(), 2);
 }
 
-static void without_the_first_log_entry_founders_are_checked_against_members(void **state)
+static void
+without_log_entry_1_a_peers_founder_list_is_checked_against_the_member_list(void **state)
 {
     const struct peer_identity who = {.id = 2};
 
@@ -246,14 +250,14 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
-        TEST(a_conflict_blocks_elections_until_it_expires),
-        TEST(an_anonymous_dialer_neither_stops_a_founder_nor_blocks_it),
-        TEST(an_anonymous_peer_needs_the_cluster_id_to_stop_a_member),
-        TEST(conflicts_are_bounded_and_never_block_an_existing_cluster),
+        TEST(a_founder_list_mismatch_blocks_elections_until_the_conflict_expires),
+        TEST(an_anonymous_peer_with_other_founders_neither_stops_a_node_nor_blocks_votes),
+        TEST(a_refusal_by_an_anonymous_peer_stops_a_member_only_if_the_cluster_ids_match),
+        TEST(identity_conflicts_are_capped_and_block_no_election_in_an_existing_cluster),
         TEST(an_empty_founder_cannot_win_against_a_member_with_data),
-        TEST(a_pinned_node_votes_only_for_its_cluster),
-        TEST(open_links_never_serve_two_clusters),
-        TEST(without_the_first_log_entry_founders_are_checked_against_members),
+        TEST(a_node_with_a_pinned_cluster_id_votes_only_for_peers_with_that_id),
+        TEST(a_peer_link_is_closed_if_its_cluster_id_differs_from_the_nodes_or_another_links),
+        TEST(without_log_entry_1_a_peers_founder_list_is_checked_against_the_member_list),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

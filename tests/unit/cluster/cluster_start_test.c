@@ -76,7 +76,8 @@ static void start_alone(struct member *m, const char *name)
 
 /* A node that began a cluster in an empty directory may be a member whose disk is not there.
  * Whoever misses it has to mean it, and to prove that it knows the secret. */
-static void a_new_single_node_stops_only_if_an_authenticated_cluster_claims_it(void **state)
+static void
+a_new_single_node_stops_only_if_an_authenticated_cluster_dials_it_as_a_member(void **state)
 {
     struct member *m = &world.members[0];
     struct vxc_error err = {0};
@@ -154,7 +155,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_initial_cluster_that_contradicts_the_stored_one_is_refused),
         cmocka_unit_test(a_node_with_a_cluster_of_its_own_cannot_join),
-        cmocka_unit_test(a_new_single_node_stops_only_if_an_authenticated_cluster_claims_it),
+        cmocka_unit_test(
+            a_new_single_node_stops_only_if_an_authenticated_cluster_dials_it_as_a_member),
         cmocka_unit_test(a_joining_node_retries_while_it_has_not_been_added),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -450,7 +450,7 @@ static void removal_cost_grows_with_the_state_in_formats_without_marks(void **st
 }
 
 /* Each command alone fits the allowance. */
-static void the_commands_of_an_entry_share_one_removal_allowance(void **state)
+static void the_limit_on_removed_rows_applies_per_log_entry_not_per_command(void **state)
 {
     enum { ITEMS = 200, PAIRS = 30, ROWS_PER_ITEM = 3, ROWS_PER_COMMAND = 4 };
     uint64_t sessions[PAIRS];
@@ -584,7 +584,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_write_operation_has_a_bounds_test_case),
         cmocka_unit_test(removal_cost_grows_with_the_state_in_formats_without_marks),
-        cmocka_unit_test(the_commands_of_an_entry_share_one_removal_allowance),
+        cmocka_unit_test(the_limit_on_removed_rows_applies_per_log_entry_not_per_command),
         cmocka_unit_test(the_cost_of_dropping_events_does_not_grow_with_the_namespace_count),
         cmocka_unit_test(a_read_changes_no_row),
     };

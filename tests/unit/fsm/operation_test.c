@@ -43,7 +43,7 @@ static void a_new_write_operation_requires_an_unreleased_state_format(void **sta
     }
 }
 
-static void a_write_is_rejected_below_its_format(void **state)
+static void a_write_that_needs_a_newer_state_format_is_rejected_as_unsupported(void **state)
 {
     struct fixture f = {0};
 
@@ -69,7 +69,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(every_operation_is_implemented, fixture_setup,
                                         fixture_teardown),
         cmocka_unit_test(a_new_write_operation_requires_an_unreleased_state_format),
-        cmocka_unit_test(a_write_is_rejected_below_its_format),
+        cmocka_unit_test(a_write_that_needs_a_newer_state_format_is_rejected_as_unsupported),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -129,7 +129,7 @@ static uint64_t no_stall(struct vxc_stall_meter *meter, bool after)
     return 0;
 }
 
-static void a_cached_range_is_prefetched_in_steps_too(void **state)
+static void prefetching_a_large_multimap_key_takes_several_steps_even_if_cached(void **state)
 {
     struct harness *h = *state;
     const struct vxc_command remove = fixture_command(VXC_OP_MULTIMAP_REMOVE_KEY, "m", "k", NULL);
@@ -148,7 +148,7 @@ static void a_cached_range_is_prefetched_in_steps_too(void **state)
     assert_in_range(steps, 4, 10);
 }
 
-static void slow_reads_shorten_pages_without_losing_rows(void **state)
+static void slow_disk_reads_shorten_scan_and_dump_pages_without_losing_rows(void **state)
 {
     struct harness *h = *state;
     const struct vxc_command scan = {.op = VXC_OP_MAP_SCAN, .name = text("m"), .a = VXC_SCAN_KEYS};
@@ -161,7 +161,7 @@ static void slow_reads_shorten_pages_without_losing_rows(void **state)
     assert_int_equal(read_in_short_pages(h, (struct vxc_command){.op = VXC_OP_DUMP}), rows);
 }
 
-static void the_application_nodes_stay_on_one_page(void **state)
+static void slow_disk_reads_do_not_split_the_node_list_into_pages(void **state)
 {
     struct harness *h = *state;
 
@@ -206,7 +206,8 @@ static void a_scan_skips_expired_entries_in_steps(void **state)
     assert_int_equal(read_in_short_pages(h, scan), 1);
 }
 
-static void expiry_events_are_prefetched_and_can_be_slowed(void **state)
+static void
+expiring_rows_are_prefetched_and_the_slow_flag_limits_expiry_events_per_entry(void **state)
 {
     struct harness *h = *state;
     struct vxc_buffer tick = {0};
@@ -283,12 +284,12 @@ int main(void)
     const struct CMUnitTest tests[] = {
         test(a_transaction_reads_its_rows_in_steps),
         test(a_multimap_key_is_removed_in_steps),
-        test(a_cached_range_is_prefetched_in_steps_too),
-        test(slow_reads_shorten_pages_without_losing_rows),
-        test(the_application_nodes_stay_on_one_page),
+        test(prefetching_a_large_multimap_key_takes_several_steps_even_if_cached),
+        test(slow_disk_reads_shorten_scan_and_dump_pages_without_losing_rows),
+        test(slow_disk_reads_do_not_split_the_node_list_into_pages),
         test(a_dump_does_not_read_cleared_rows),
         test(a_scan_skips_expired_entries_in_steps),
-        test(expiry_events_are_prefetched_and_can_be_slowed),
+        test(expiring_rows_are_prefetched_and_the_slow_flag_limits_expiry_events_per_entry),
         test(a_multimap_value_search_runs_in_bounded_steps),
         test(a_search_sees_writes_to_rows_it_has_already_scanned),
     };

@@ -62,7 +62,7 @@ static uint64_t digest(struct harness *h)
     return vxc_store_digest(h->f.store);
 }
 
-static void a_sync_applies_writes_of_all_kinds_at_one_index(void **state)
+static void a_state_sync_command_applies_a_batch_of_mixed_writes_at_one_log_index(void **state)
 {
     struct harness *h = *state;
     struct list list = {0};
@@ -260,7 +260,7 @@ static void only_the_most_recent_sync_ids_are_kept_for_deduplication(void **stat
     assert_int_equal(count_rows(h, VXC_DB_CLUSTER, "s"), VXC_STATE_SYNC_IDS_MAX);
 }
 
-static void nested_operations_use_the_namespace_of_the_sync(void **state)
+static void operations_inside_a_state_sync_command_use_its_namespace_not_their_own(void **state)
 {
     struct harness *h = *state;
     struct list list = {0};
@@ -282,7 +282,7 @@ static void nested_operations_use_the_namespace_of_the_sync(void **state)
     vxc_buffer_free(&list.bytes);
 }
 
-static void a_dump_shows_the_row_of_a_sync(void **state)
+static void a_dump_shows_the_id_and_index_of_an_applied_state_sync_command(void **state)
 {
     struct harness *h = *state;
     struct list list = {0};
@@ -303,7 +303,7 @@ static void a_dump_shows_the_row_of_a_sync(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(a_sync_applies_writes_of_all_kinds_at_one_index),
+        TEST(a_state_sync_command_applies_a_batch_of_mixed_writes_at_one_log_index),
         TEST(a_sync_is_applied_once_also_after_a_restart),
         TEST(a_read_operation_rejects_the_whole_sync),
         TEST(session_and_cluster_operations_are_rejected_in_a_sync),
@@ -313,8 +313,8 @@ int main(void)
         TEST(too_many_operations_are_refused),
         TEST(a_sync_cannot_be_nested_in_a_sync_or_transaction),
         TEST(only_the_most_recent_sync_ids_are_kept_for_deduplication),
-        TEST(nested_operations_use_the_namespace_of_the_sync),
-        TEST(a_dump_shows_the_row_of_a_sync),
+        TEST(operations_inside_a_state_sync_command_use_its_namespace_not_their_own),
+        TEST(a_dump_shows_the_id_and_index_of_an_applied_state_sync_command),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -50,7 +50,7 @@ static void a_corrupt_request_queue_is_detected(void **state)
     assert_detects((c->head->state = VXC_PENDING_READY, c->proposed--), "c->awaits_round");
 }
 
-static void a_pause_that_contradicts_its_cause_is_detected(void **state)
+static void connection_pause_flags_that_contradict_the_callers_state_are_detected(void **state)
 {
     (void)state;
     assert_detects(vxc_caller_set_pause(c, VXC_PAUSE_LEAVING, true), "leave_reason");
@@ -63,7 +63,7 @@ static void a_pause_that_contradicts_its_cause_is_detected(void **state)
     assert_detects(c->pause_reasons = VXC_PAUSE_BLOCKED, "vxc_conn_is_paused");
 }
 
-static void wrong_totals_are_detected(void **state)
+static void wrong_connection_request_and_byte_counters_are_detected(void **state)
 {
     (void)state;
     assert_detects(g->stats.active_connections++, "active_connections");
@@ -75,7 +75,7 @@ static void wrong_totals_are_detected(void **state)
     assert_detects(g->access.change_count++, "change_count");
 }
 
-static void corrupt_lists_and_leases_are_detected(void **state)
+static void inconsistent_caller_lists_and_lease_fields_are_detected(void **state)
 {
     (void)state;
     assert_detects(c->awaits_round = true, "awaits_round");
@@ -90,9 +90,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_consistent_gateway_passes),
         cmocka_unit_test(a_corrupt_request_queue_is_detected),
-        cmocka_unit_test(a_pause_that_contradicts_its_cause_is_detected),
-        cmocka_unit_test(wrong_totals_are_detected),
-        cmocka_unit_test(corrupt_lists_and_leases_are_detected),
+        cmocka_unit_test(connection_pause_flags_that_contradict_the_callers_state_are_detected),
+        cmocka_unit_test(wrong_connection_request_and_byte_counters_are_detected),
+        cmocka_unit_test(inconsistent_caller_lists_and_lease_fields_are_detected),
     };
 
     return cmocka_run_group_tests(tests, set_up, tear_down);

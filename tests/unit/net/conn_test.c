@@ -281,7 +281,7 @@ static void the_largest_frame_passes_between_small_ones(void **state)
     assert_true(s.in_order);
 }
 
-static void frames_that_are_put_back_arrive_again(void **state)
+static void frames_that_the_handler_puts_back_are_redelivered_in_order(void **state)
 {
     struct server small = {.client = client_burst, .put_back_every = 37};
     struct server large = {.client = client_large, .put_back_every = 2};
@@ -704,7 +704,7 @@ int main(void)
         cmocka_unit_test(a_burst_keeps_its_order),
         cmocka_unit_test(pausing_and_resuming_neither_loses_nor_reorders_frames),
         cmocka_unit_test(the_largest_frame_passes_between_small_ones),
-        cmocka_unit_test(frames_that_are_put_back_arrive_again),
+        cmocka_unit_test(frames_that_the_handler_puts_back_are_redelivered_in_order),
         cmocka_unit_test(an_invalid_frame_closes_the_connection_with_an_error),
         cmocka_unit_test(connections_over_the_limit_are_closed),
         cmocka_unit_test(members_can_connect_when_clients_fill_the_connection_limit),

@@ -178,7 +178,7 @@ static void a_handshake_in_progress_has_priority_over_new_ones(void **state)
     expect_order(w, "abAcd");
 }
 
-static void members_alternate_with_a_crowd_of_clients(void **state)
+static void queued_member_handshakes_alternate_with_queued_client_handshakes(void **state)
 {
     struct world *w = *state;
 
@@ -219,7 +219,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_handshake_in_progress_has_priority_over_new_ones),
-        TEST(members_alternate_with_a_crowd_of_clients),
+        TEST(queued_member_handshakes_alternate_with_queued_client_handshakes),
         TEST(the_queued_handshake_of_a_closed_connection_is_skipped),
         TEST(time_in_the_queue_does_not_count_toward_the_handshake_timeout),
     };

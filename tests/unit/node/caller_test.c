@@ -36,7 +36,7 @@ static void *receive_and_interrupt(void *data)
     return NULL;
 }
 
-static void an_interrupted_request_is_sent_completely(void **state)
+static void a_request_interrupted_by_a_signal_is_sent_completely(void **state)
 {
     static uint8_t value[VALUE_BYTES];
     const struct sigaction action = {.sa_handler = on_signal};
@@ -71,7 +71,7 @@ static void an_interrupted_request_is_sent_completely(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_interrupted_request_is_sent_completely),
+        cmocka_unit_test(a_request_interrupted_by_a_signal_is_sent_completely),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

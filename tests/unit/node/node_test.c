@@ -396,7 +396,7 @@ static void a_session_moves_to_the_connection_that_resumes_it(void **state)
     unmake(&s);
 }
 
-static void a_legacy_node_with_two_connections_is_counted_once(void **state)
+static void a_legacy_application_node_with_two_connections_is_counted_once(void **state)
 {
     struct server s;
     struct caller a;
@@ -587,7 +587,7 @@ static void a_snapshot_contains_all_acknowledged_writes(void **state)
     unmake(&s);
 }
 
-static void a_snapshot_belongs_to_its_connection(void **state)
+static void only_the_connection_that_began_a_snapshot_can_read_or_end_it(void **state)
 {
     struct server s;
     struct caller mine;
@@ -677,10 +677,10 @@ int main(void)
         cmocka_unit_test(frames_of_any_kind_keep_a_session_alive),
         cmocka_unit_test(the_session_of_a_client_that_stops_reading_expires),
         cmocka_unit_test(a_session_moves_to_the_connection_that_resumes_it),
-        cmocka_unit_test(a_legacy_node_with_two_connections_is_counted_once),
+        cmocka_unit_test(a_legacy_application_node_with_two_connections_is_counted_once),
         cmocka_unit_test(replies_keep_the_order_of_requests),
         cmocka_unit_test(a_snapshot_contains_all_acknowledged_writes),
-        cmocka_unit_test(a_snapshot_belongs_to_its_connection),
+        cmocka_unit_test(only_the_connection_that_began_a_snapshot_can_read_or_end_it),
         cmocka_unit_test(a_snapshot_in_progress_is_aborted_on_cancel_disconnect_or_stop),
         cmocka_unit_test(a_busy_port_and_a_foreign_directory_are_refused),
     };

@@ -133,7 +133,7 @@ static void a_tls_directory_without_certificates_is_rejected(void **state)
     vxc_node_free(node);
 }
 
-static void tls_from_the_environment_is_never_dropped(void **state)
+static void the_tls_environment_variable_is_honored_by_both_node_create_functions(void **state)
 {
     struct vxc_node_options options = vxc_node_options();
     struct vxc_client *client = NULL;
@@ -203,7 +203,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_client_and_an_embedded_node_use_tls_in_one_process),
         TEST(a_tls_directory_without_certificates_is_rejected),
-        TEST(tls_from_the_environment_is_never_dropped),
+        TEST(the_tls_environment_variable_is_honored_by_both_node_create_functions),
         TEST(a_tls_node_and_client_handle_every_allocation_failure),
     };
 #undef TEST

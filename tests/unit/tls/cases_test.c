@@ -205,13 +205,13 @@ static void run_all(const char *kind, void (*run)(const struct row *row))
     assert_true(count > 0);
 }
 
-static void a_client_accepts_the_listed_node_certificates(void **state)
+static void a_client_accepts_or_rejects_node_certificates_as_the_shared_cases_specify(void **state)
 {
     (void)state;
     run_all("server", run_server);
 }
 
-static void a_node_accepts_the_listed_client_certificates(void **state)
+static void a_node_accepts_or_rejects_client_certificates_as_the_shared_cases_specify(void **state)
 {
     (void)state;
     run_all("client", run_client);
@@ -229,7 +229,7 @@ static void a_client_reloads_only_valid_files(void **state)
     run_all("reload-client", run_reload);
 }
 
-static void expiry_considers_only_the_own_certificate_chain(void **state)
+static void the_reported_expiry_date_ignores_cas_outside_the_nodes_own_chain(void **state)
 {
     static const struct {
         struct row row;
@@ -257,7 +257,7 @@ static void expiry_considers_only_the_own_certificate_chain(void **state)
 }
 
 /* The node of the case dials a node that trusts the root. */
-static void peer_certificates_are_verified_except_for_expiry(void **state)
+static void a_peer_node_certificate_may_be_expired_but_must_pass_all_other_checks(void **state)
 {
     static const struct {
         const char *id;
@@ -299,12 +299,12 @@ static void peer_certificates_are_verified_except_for_expiry(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_client_accepts_the_listed_node_certificates),
-        cmocka_unit_test(a_node_accepts_the_listed_client_certificates),
+        cmocka_unit_test(a_client_accepts_or_rejects_node_certificates_as_the_shared_cases_specify),
+        cmocka_unit_test(a_node_accepts_or_rejects_client_certificates_as_the_shared_cases_specify),
         cmocka_unit_test(a_node_reloads_only_valid_files),
         cmocka_unit_test(a_client_reloads_only_valid_files),
-        cmocka_unit_test(peer_certificates_are_verified_except_for_expiry),
-        cmocka_unit_test(expiry_considers_only_the_own_certificate_chain),
+        cmocka_unit_test(a_peer_node_certificate_may_be_expired_but_must_pass_all_other_checks),
+        cmocka_unit_test(the_reported_expiry_date_ignores_cas_outside_the_nodes_own_chain),
     };
 
     return cmocka_run_group_tests(tests, generate, clean);

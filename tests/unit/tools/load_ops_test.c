@@ -105,7 +105,8 @@ static void puts_gets_and_adds_are_uniform_over_the_keys(void **state)
     assert_uniform(VXC_LOAD_COUNTER_ADD);
 }
 
-static void locks_are_acquired_and_released_in_turn_under_rising_sequences(void **state)
+static void
+the_lock_workload_alternates_acquire_and_release_with_rising_sequence_numbers(void **state)
 {
     const struct vxc_load_options options = options_for(VXC_LOAD_LOCK);
     struct vxc_load_ops ops;
@@ -179,7 +180,7 @@ static struct vxc_message value_reply(bool present, size_t size)
     return m;
 }
 
-static void gets_need_a_value_of_the_right_size(void **state)
+static void a_get_reply_without_a_value_of_the_expected_size_counts_as_an_error(void **state)
 {
     const struct vxc_message right = value_reply(true, VALUE_SIZE);
     const struct vxc_message absent = value_reply(false, 0);
@@ -195,7 +196,7 @@ static void gets_need_a_value_of_the_right_size(void **state)
     assert_int_equal(judge(VXC_LOAD_MAP_GET, 0, &other, VXC_FRAME_RESPONSE), VXC_EPROTO);
 }
 
-static void writes_need_the_reply_of_their_kind(void **state)
+static void a_reply_of_the_wrong_kind_to_a_write_or_ping_counts_as_a_protocol_error(void **state)
 {
     const struct vxc_message value = value_reply(false, 0);
     const struct vxc_message number = {.kind = VXC_KIND_NUMBER_REPLY};
@@ -242,10 +243,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(puts_gets_and_adds_are_uniform_over_the_keys),
-        cmocka_unit_test(locks_are_acquired_and_released_in_turn_under_rising_sequences),
+        cmocka_unit_test(
+            the_lock_workload_alternates_acquire_and_release_with_rising_sequence_numbers),
         cmocka_unit_test(the_mixed_workload_is_70_percent_gets_20_puts_and_10_adds),
-        cmocka_unit_test(gets_need_a_value_of_the_right_size),
-        cmocka_unit_test(writes_need_the_reply_of_their_kind),
+        cmocka_unit_test(a_get_reply_without_a_value_of_the_expected_size_counts_as_an_error),
+        cmocka_unit_test(a_reply_of_the_wrong_kind_to_a_write_or_ping_counts_as_a_protocol_error),
         cmocka_unit_test(a_failed_acquire_or_release_counts_as_an_error),
         cmocka_unit_test(errors_of_the_server_keep_their_code),
     };

@@ -81,7 +81,7 @@ static void the_manual_lists_exactly_the_exported_metrics(void **state)
     free(metrics);
 }
 
-static void numbers_have_the_units_of_their_names(void **state)
+static void metric_values_are_converted_to_the_unit_in_the_metric_name(void **state)
 {
     char *text = metrics_of(everything);
 
@@ -151,7 +151,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_manual_lists_exactly_the_exported_metrics),
-        cmocka_unit_test(numbers_have_the_units_of_their_names),
+        cmocka_unit_test(metric_values_are_converted_to_the_unit_in_the_metric_name),
         cmocka_unit_test(an_unknown_lag_is_infinite),
         cmocka_unit_test(a_failover_does_not_count_as_many_elections),
     };

@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-static void every_corrupt_row_error_has_the_key_in_a_field(void **state)
+static void the_row_key_in_a_corruption_error_is_tagged_so_that_it_can_be_redacted(void **state)
 {
     uint8_t row[64] = {0};
     const size_t sizes[] = {1, sizeof row};
@@ -32,7 +32,7 @@ static void every_corrupt_row_error_has_the_key_in_a_field(void **state)
 }
 
 /* The status reports why the last backup failed, which can be a corrupt row. */
-static void keys_are_removed_at_any_depth_whatever_the_wording(void **state)
+static void row_keys_are_redacted_from_error_texts_at_any_depth_of_a_json_document(void **state)
 {
     json_t *status =
         json_pack("{s:[{s:{s:s}}, s, s, i]}", "members", "backup", "trouble",
@@ -51,8 +51,8 @@ static void keys_are_removed_at_any_depth_whatever_the_wording(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_corrupt_row_error_has_the_key_in_a_field),
-        cmocka_unit_test(keys_are_removed_at_any_depth_whatever_the_wording),
+        cmocka_unit_test(the_row_key_in_a_corruption_error_is_tagged_so_that_it_can_be_redacted),
+        cmocka_unit_test(row_keys_are_redacted_from_error_texts_at_any_depth_of_a_json_document),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -172,7 +172,7 @@ static void a_client_that_never_reads_is_closed(void **state)
     assert_true(served <= 1);
 }
 
-static void pipelined_requests_wait_in_the_kernel(void **state)
+static void pipelined_requests_beyond_the_input_buffer_size_are_all_served(void **state)
 {
     enum { COUNT = 80 };
     char padded[1024];
@@ -301,7 +301,8 @@ int main(void)
         cmocka_unit_test_teardown(unfinished_handshakes_are_closed, stop_server),
         cmocka_unit_test_teardown(a_slow_sender_cannot_extend_its_deadline, stop_server),
         cmocka_unit_test_teardown(a_client_that_never_reads_is_closed, stop_server),
-        cmocka_unit_test_teardown(pipelined_requests_wait_in_the_kernel, stop_server),
+        cmocka_unit_test_teardown(pipelined_requests_beyond_the_input_buffer_size_are_all_served,
+                                  stop_server),
         cmocka_unit_test_teardown(a_request_cannot_take_unlimited_memory, stop_server),
         cmocka_unit_test_teardown(the_oldest_silent_connection_is_evicted, stop_server),
         cmocka_unit_test_teardown(a_tls_port_without_memory_serves_no_plaintext, stop_server),

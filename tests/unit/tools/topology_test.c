@@ -143,7 +143,8 @@ static void the_highest_epoch_wins_even_without_a_primary(void **state)
     assert_int_equal(f->problems[1].severity, VXC_WARNING);
 }
 
-static void members_that_missed_a_failover_should_be_promoted(void **state)
+static void
+a_site_left_with_one_voter_after_failover_is_reported_once_three_members_respond(void **state)
 {
     struct fixture *f = *state;
 
@@ -159,7 +160,7 @@ static void members_that_missed_a_failover_should_be_promoted(void **state)
     assert_string_equal(f->problems[0].command, "vxc site switchover b");
 }
 
-static void split_voters_without_a_primary_need_a_failover(void **state)
+static void a_failover_is_advised_if_voters_span_two_sites_and_there_is_no_primary(void **state)
 {
     struct fixture *f = *state;
 
@@ -246,9 +247,9 @@ int main(void)
         TEST(lag_includes_the_age_of_the_response),
         TEST(the_topology_is_not_taken_from_a_deposed_primary),
         TEST(the_highest_epoch_wins_even_without_a_primary),
-        TEST(members_that_missed_a_failover_should_be_promoted),
+        TEST(a_site_left_with_one_voter_after_failover_is_reported_once_three_members_respond),
         TEST(a_primary_without_site_support_gives_an_unknown_site_lag),
-        TEST(split_voters_without_a_primary_need_a_failover),
+        TEST(a_failover_is_advised_if_voters_span_two_sites_and_there_is_no_primary),
         TEST(a_primary_without_site_support_gives_an_unknown_site_lag),
         TEST(an_incomplete_failover_must_be_repeated),
         TEST(a_primary_without_site_support_gives_an_unknown_site_lag),

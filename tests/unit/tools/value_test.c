@@ -122,7 +122,7 @@ static void assert_keys(const char *typed, const char *expected)
     vxc_buffer_free(&key);
 }
 
-static void a_typed_key_has_a_candidate_for_each_type_that_can_hold_it(void **state)
+static void key_text_is_encoded_once_for_each_java_type_that_can_represent_it(void **state)
 {
     (void)state;
     assert_keys("color", "s:color b:color B:color ");
@@ -149,7 +149,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(values_match_the_test_vectors_shared_with_java),
         cmocka_unit_test(long_text_is_cut_between_characters),
-        cmocka_unit_test(a_typed_key_has_a_candidate_for_each_type_that_can_hold_it),
+        cmocka_unit_test(key_text_is_encoded_once_for_each_java_type_that_can_represent_it),
         cmocka_unit_test(json_is_valid_up_to_the_depth_that_jackson_allows),
     };
 

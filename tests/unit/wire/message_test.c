@@ -83,7 +83,7 @@ static void schemas_are_sorted_by_kind_and_every_request_has_a_reply(void **stat
     assert_int_equal(vxc_message_schema(132)->fields_count, 5);
 }
 
-static void extensions_read_missing_fields_as_absent(void **state)
+static void missing_trailing_fields_of_non_legacy_messages_decode_as_absent(void **state)
 {
     struct vxc_message m;
 
@@ -136,7 +136,7 @@ static void empty_and_absent_bytes_differ(void **state)
     assert_null(m.legacy_map_get_reply.value.bytes.data);
 }
 
-static void flags_and_codes_other_than_0_and_1_are_refused(void **state)
+static void boolean_and_legacy_status_bytes_other_than_0_and_1_are_rejected(void **state)
 {
     struct vxc_message m;
 
@@ -383,11 +383,11 @@ int main(void)
         cmocka_unit_test(map_get_round_trip_borrows_from_the_payload),
         cmocka_unit_test(unknown_kinds_are_refused),
         cmocka_unit_test(schemas_are_sorted_by_kind_and_every_request_has_a_reply),
-        cmocka_unit_test(extensions_read_missing_fields_as_absent),
+        cmocka_unit_test(missing_trailing_fields_of_non_legacy_messages_decode_as_absent),
         cmocka_unit_test(legacy_messages_need_all_their_fields),
         cmocka_unit_test(bytes_after_the_last_field_are_ignored),
         cmocka_unit_test(empty_and_absent_bytes_differ),
-        cmocka_unit_test(flags_and_codes_other_than_0_and_1_are_refused),
+        cmocka_unit_test(boolean_and_legacy_status_bytes_other_than_0_and_1_are_rejected),
         cmocka_unit_test(lengths_beyond_the_payload_are_refused),
         cmocka_unit_test(huge_counts_are_refused_at_once),
         cmocka_unit_test(lists_are_walked_item_by_item),

@@ -200,7 +200,7 @@ static void every_truncated_vector_reports_the_bytes_needed(void **state)
 
 /* Cut within a field: refused. Cut between fields: refused below kind 100; above it what is there
  * was read, and the rest is absent. */
-static void every_truncated_payload_is_refused_or_ends_between_fields(void **state)
+static void a_truncated_payload_decodes_only_if_non_legacy_and_cut_between_fields(void **state)
 {
     struct lines lines = read_vectors();
     struct vxc_buffer again = {0};
@@ -296,7 +296,7 @@ int main(void)
         cmocka_unit_test(every_vector_is_encoded_to_the_same_bytes),
         cmocka_unit_test(every_kind_has_a_vector),
         cmocka_unit_test(every_truncated_vector_reports_the_bytes_needed),
-        cmocka_unit_test(every_truncated_payload_is_refused_or_ends_between_fields),
+        cmocka_unit_test(a_truncated_payload_decodes_only_if_non_legacy_and_cut_between_fields),
         cmocka_unit_test(every_flipped_bit_of_every_vector_is_noticed),
         cmocka_unit_test(every_edge_case_vector_gives_its_expected_result),
     };

@@ -9,7 +9,7 @@
 
 enum { PERIOD = 100 };
 
-static void a_single_sample_counts_for_two_periods(void **state)
+static void a_peak_expires_after_two_periods(void **state)
 {
     struct vxc_peak peak = {0};
 
@@ -21,7 +21,7 @@ static void a_single_sample_counts_for_two_periods(void **state)
     assert_int_equal(vxc_peak_get(&peak, 1200, PERIOD), 1);
 }
 
-static void lower_samples_hide_a_peak_only_after_the_next_period(void **state)
+static void lower_samples_replace_a_peak_only_after_the_following_period_ends(void **state)
 {
     struct vxc_peak peak = {0};
 
@@ -32,7 +32,7 @@ static void lower_samples_hide_a_peak_only_after_the_next_period(void **state)
     }
 }
 
-static void a_reset_replaces_both_periods(void **state)
+static void a_reset_replaces_the_peaks_of_the_current_and_previous_period(void **state)
 {
     struct vxc_peak peak = {0};
 
@@ -46,9 +46,9 @@ static void a_reset_replaces_both_periods(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_single_sample_counts_for_two_periods),
-        cmocka_unit_test(lower_samples_hide_a_peak_only_after_the_next_period),
-        cmocka_unit_test(a_reset_replaces_both_periods),
+        cmocka_unit_test(a_peak_expires_after_two_periods),
+        cmocka_unit_test(lower_samples_replace_a_peak_only_after_the_following_period_ends),
+        cmocka_unit_test(a_reset_replaces_the_peaks_of_the_current_and_previous_period),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -104,7 +104,8 @@ static void usage_is_read_from_the_cgroup_that_sets_the_limit(void **state)
     assert_int_equal(limit.mapped_bytes, 3);
 }
 
-static void a_container_without_a_limit_may_have_a_hidden_one(void **state)
+static void
+a_container_without_a_visible_limit_is_flagged_as_possibly_limited_by_a_parent(void **state)
 {
     (void)state;
     put(CGROUP, "0::/\n");
@@ -153,7 +154,7 @@ int main(void)
         CASE(without_cgroups_the_limit_is_the_physical_memory),
         CASE(the_lowest_limit_of_all_parents_applies),
         CASE(usage_is_read_from_the_cgroup_that_sets_the_limit),
-        CASE(a_container_without_a_limit_may_have_a_hidden_one),
+        CASE(a_container_without_a_visible_limit_is_flagged_as_possibly_limited_by_a_parent),
         CASE(cgroup_v1_limits_apply),
         CASE(cgroup_v1_reports_the_limit_of_a_hidden_parent),
         cmocka_unit_test(this_process_has_a_limit),

@@ -21,7 +21,7 @@ static void expect_member(const char *bytes, enum vxc_json_escapes escapes, cons
     vxc_buffer_free(&out);
 }
 
-static void members_are_escaped_or_base64(void **state)
+static void string_values_are_escaped_and_invalid_utf8_is_base64_encoded(void **state)
 {
     (void)state;
     expect_member("", VXC_JSON_ESCAPES_SHORT, "\"k\":\"\"");
@@ -83,7 +83,7 @@ static void invalid_bytes_become_replacement_characters(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(members_are_escaped_or_base64),
+        cmocka_unit_test(string_values_are_escaped_and_invalid_utf8_is_base64_encoded),
         cmocka_unit_test(every_code_point_survives_a_round_trip),
         cmocka_unit_test(invalid_bytes_become_replacement_characters),
     };

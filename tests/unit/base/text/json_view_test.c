@@ -12,7 +12,7 @@ static const char document[] =
     ",[]],\"none\":[]},"
     " \"n\" : -7,\"big\":18446744073709551615,\"yes\":true,\"no\":false,\"nothing\":null}";
 
-static void members_are_found_at_their_own_level(void **state)
+static void key_lookup_returns_direct_members_and_ignores_nested_objects(void **state)
 {
     const struct vxc_slice root = vxc_slice_of_string(document);
 
@@ -79,7 +79,7 @@ static void truncated_text_is_not_read_out_of_bounds(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(members_are_found_at_their_own_level),
+        cmocka_unit_test(key_lookup_returns_direct_members_and_ignores_nested_objects),
         cmocka_unit_test(arrays_are_iterated),
         cmocka_unit_test(strings_are_decoded_and_truncated),
         cmocka_unit_test(truncated_text_is_not_read_out_of_bounds),

@@ -9,14 +9,14 @@
 
 enum { LAST = 1000, LIMIT = 100 };
 
-static void a_gap_up_to_the_limit_counts_in_full(void **state)
+static void a_gap_between_loop_turns_up_to_the_limit_counts_fully_as_elapsed_time(void **state)
 {
     (void)state;
     assert_int_equal(vxc_loop_gap_if_over_limit(LAST, LAST + LIMIT, LIMIT), 0);
     assert_int_equal(vxc_loop_gap_capped(LAST, LAST + LIMIT - 1, LIMIT), LIMIT - 1);
 }
 
-static void a_longer_gap_is_a_pause_and_counts_as_the_limit(void **state)
+static void a_gap_over_the_limit_is_reported_as_a_pause_and_capped_at_the_limit(void **state)
 {
     (void)state;
     assert_int_equal(vxc_loop_gap_if_over_limit(LAST, LAST + LIMIT + 1, LIMIT), LIMIT + 1);
@@ -24,7 +24,7 @@ static void a_longer_gap_is_a_pause_and_counts_as_the_limit(void **state)
 }
 
 /* The cached time of the event loop can be older than a direct reading. */
-static void an_earlier_reading_is_no_gap(void **state)
+static void a_clock_reading_earlier_than_the_last_gives_a_gap_of_zero(void **state)
 {
     (void)state;
     assert_int_equal(vxc_loop_gap_if_over_limit(LAST, LAST - 1, LIMIT), 0);
@@ -34,9 +34,9 @@ static void an_earlier_reading_is_no_gap(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_gap_up_to_the_limit_counts_in_full),
-        cmocka_unit_test(a_longer_gap_is_a_pause_and_counts_as_the_limit),
-        cmocka_unit_test(an_earlier_reading_is_no_gap),
+        cmocka_unit_test(a_gap_between_loop_turns_up_to_the_limit_counts_fully_as_elapsed_time),
+        cmocka_unit_test(a_gap_over_the_limit_is_reported_as_a_pause_and_capped_at_the_limit),
+        cmocka_unit_test(a_clock_reading_earlier_than_the_last_gives_a_gap_of_zero),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

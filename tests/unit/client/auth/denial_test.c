@@ -163,7 +163,8 @@ static void session_lock_and_watch_survive_a_token_renewal(void **state)
     assert_int_equal(vxc_unlock(client, "l"), 0);
 }
 
-static void a_token_that_is_replaced_during_an_attempt_fails_no_call(void **state)
+static void
+a_call_succeeds_if_a_revoked_token_is_replaced_during_the_connection_attempt(void **state)
 {
     (void)state;
     mode = BY_LOOP;
@@ -182,7 +183,8 @@ static void a_token_that_is_replaced_during_an_attempt_fails_no_call(void **stat
     assert_int_equal(put(), 0);
 }
 
-static void a_denial_for_a_whole_lease_loses_the_locks_with_the_reason(void **state)
+static void
+a_token_denied_for_a_whole_lease_expires_the_session_and_reports_the_reason(void **state)
 {
     (void)state;
     assert_int_equal(vxc_client_session_open(client, 2000, vxc_text("")), 0);
@@ -271,8 +273,8 @@ int main(void)
         RENEWAL(BY_THREAD),
         RENEWAL(BY_LOOP),
         RENEWAL(BY_KEEPER),
-        TEST(a_token_that_is_replaced_during_an_attempt_fails_no_call),
-        TEST(a_denial_for_a_whole_lease_loses_the_locks_with_the_reason),
+        TEST(a_call_succeeds_if_a_revoked_token_is_replaced_during_the_connection_attempt),
+        TEST(a_token_denied_for_a_whole_lease_expires_the_session_and_reports_the_reason),
         TEST(a_narrowed_grant_ends_the_session_with_the_reason),
         TEST(calls_of_a_denied_client_do_not_each_connect),
         TEST(a_missing_permission_reconnects_only_for_a_new_token),

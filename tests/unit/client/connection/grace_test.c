@@ -238,7 +238,7 @@ static void on_notice(void *data, const struct vxc_notice *notice)
 
 /* Whoever cannot come back learns in time that others may have the locks: not after an hour of
  * lease. */
-static void a_session_is_in_doubt_after_its_grace_period(void **state)
+static void a_disconnected_session_is_reported_in_doubt_without_waiting_for_its_lease(void **state)
 {
     struct vxc_client_options options = vxc_client_options();
     struct vxc_client *client = NULL;
@@ -318,7 +318,7 @@ static struct vxc_client *holder_with_grace(const char *lock, uint32_t grace_ms,
     return client;
 }
 
-static void a_silent_connection_stays_open_until_the_session_is_resumed(void **state)
+static void the_client_closes_a_silent_connection_only_after_resuming_on_a_new_one(void **state)
 {
     int notice = 0;
     struct vxc_client *client = holder_with_grace("parked", 1, &notice);
@@ -337,7 +337,7 @@ static void a_silent_connection_stays_open_until_the_session_is_resumed(void **s
     vxc_client_free(client);
 }
 
-static void a_lock_is_not_held_after_a_close_that_the_driver_has_not_seen(void **state)
+static void lock_is_held_detects_a_closed_socket_without_running_the_event_loop(void **state)
 {
     int notice = 0;
     struct vxc_client *paused = holder_with_grace("unseen", 100, &notice);
@@ -412,14 +412,14 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_holder_checks_its_connection_twenty_times_per_grace_period),
-        cmocka_unit_test(a_silent_connection_stays_open_until_the_session_is_resumed),
-        cmocka_unit_test(a_lock_is_not_held_after_a_close_that_the_driver_has_not_seen),
+        cmocka_unit_test(the_client_closes_a_silent_connection_only_after_resuming_on_a_new_one),
+        cmocka_unit_test(lock_is_held_detects_a_closed_socket_without_running_the_event_loop),
         cmocka_unit_test(the_lock_of_a_killed_holder_is_free_soon),
         cmocka_unit_test(a_killed_waiter_does_not_keep_the_lock),
         cmocka_unit_test(a_freed_client_leaves_the_lock_queue),
         cmocka_unit_test(reconnecting_within_the_grace_period_keeps_session_and_lock),
         cmocka_unit_test(a_freed_or_handed_over_session_keeps_its_full_lease),
-        cmocka_unit_test(a_session_is_in_doubt_after_its_grace_period),
+        cmocka_unit_test(a_disconnected_session_is_reported_in_doubt_without_waiting_for_its_lease),
         cmocka_unit_test(the_grace_period_starts_at_the_close_even_if_noticed_late),
         cmocka_unit_test(a_lock_stays_held_across_a_graceful_server_restart),
         cmocka_unit_test(queued_acquires_block_no_other_call),

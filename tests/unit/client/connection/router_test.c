@@ -193,7 +193,8 @@ static void the_lookup_timeout_is_shorter_while_dns_is_unresponsive(void **state
     assert_int_equal(vxc_router_lookup_timeout_ms(&alone, true), VXC_CLIENT_CONNECT_MS_MAX);
 }
 
-static void a_client_is_barred_only_if_every_endpoint_last_rejected_it(void **state)
+static void
+a_rejection_is_final_only_if_the_last_attempt_at_every_endpoint_was_rejected(void **state)
 {
     struct vxc_router r = make("h:1,h:2");
 
@@ -305,7 +306,8 @@ static void only_a_configured_endpoint_can_change_the_cluster_id(void **state)
     assert_int_equal(vxc_router_verify_cluster_id(&r, second, NULL), 0);
 }
 
-static void a_primary_is_unreachable_only_while_a_follower_names_it(void **state)
+static void
+the_error_names_an_unreachable_primary_only_while_a_follower_redirects_to_it(void **state)
 {
     struct vxc_router r = make("h:1");
     char text[VXC_ERROR_TEXT_MAX];
@@ -324,7 +326,7 @@ static void a_primary_is_unreachable_only_while_a_follower_names_it(void **state
 }
 
 /* Nine members drop the client's packets. Each election lasts for six seconds. */
-static void a_load_balancer_is_retried_between_unreachable_members(void **state)
+static void the_load_balancer_is_retried_between_attempts_to_reach_unreachable_members(void **state)
 {
     struct vxc_router r = make("h:10");
     uint64_t now_ms = 1000;
@@ -353,7 +355,7 @@ static void a_load_balancer_is_retried_between_unreachable_members(void **state)
     }
 }
 
-static void an_unanswered_handshake_is_not_kept_at_a_load_balancer(void **state)
+static void a_connection_with_a_timed_out_handshake_is_pooled_only_for_a_known_member(void **state)
 {
     struct vxc_router r = make("h:1");
 
@@ -377,15 +379,18 @@ int main(void)
         cmocka_unit_test(the_connect_timeout_is_short_only_with_alternative_endpoints),
         cmocka_unit_test(the_addresses_of_one_host_count_as_alternatives_and_rotate),
         cmocka_unit_test(the_lookup_timeout_is_shorter_while_dns_is_unresponsive),
-        cmocka_unit_test(a_client_is_barred_only_if_every_endpoint_last_rejected_it),
+        cmocka_unit_test(
+            a_rejection_is_final_only_if_the_last_attempt_at_every_endpoint_was_rejected),
         cmocka_unit_test(an_unresponsive_endpoint_is_tried_after_responsive_ones),
         cmocka_unit_test(member_list_updates_keep_the_current_endpoint),
         cmocka_unit_test(the_number_of_learned_members_is_limited),
-        cmocka_unit_test(a_load_balancer_is_retried_between_unreachable_members),
-        cmocka_unit_test(an_unanswered_handshake_is_not_kept_at_a_load_balancer),
+        cmocka_unit_test(
+            the_load_balancer_is_retried_between_attempts_to_reach_unreachable_members),
+        cmocka_unit_test(a_connection_with_a_timed_out_handshake_is_pooled_only_for_a_known_member),
         cmocka_unit_test(a_fixed_router_uses_only_the_configured_endpoints),
         cmocka_unit_test(only_a_configured_endpoint_can_change_the_cluster_id),
-        cmocka_unit_test(a_primary_is_unreachable_only_while_a_follower_names_it),
+        cmocka_unit_test(
+            the_error_names_an_unreachable_primary_only_while_a_follower_redirects_to_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -66,7 +66,7 @@ static void an_outage_costs_one_handshake_per_member(void **state)
     assert_int_equal(vxc_core_sent_bytes(w->client->core), w->members[2].links[0].received_bytes);
 }
 
-static void a_kept_connection_is_replaced_when_it_is_closed_or_old(void **state)
+static void a_pooled_connection_is_replaced_when_it_is_closed_or_too_old(void **state)
 {
     struct world *w = *state;
 
@@ -133,7 +133,8 @@ static void a_load_balancer_is_redialed_and_gets_no_unreachable_primary_report(v
 
 /* ---- a silent primary ---- */
 
-static void an_unreachable_primary_is_left_early_and_reported(void **state)
+static void
+the_client_quickly_leaves_an_unreachable_primary_and_reports_it_to_followers(void **state)
 {
     struct world *w = *state;
 
@@ -149,11 +150,11 @@ static void an_unreachable_primary_is_left_early_and_reported(void **state)
     expect_served_by(w, 2, 300);
 }
 
-static void the_next_unreachable_primary_is_also_left_early(void **state)
+static void a_second_unreachable_primary_is_reported_as_quickly_as_the_first(void **state)
 {
     struct world *w = *state;
 
-    an_unreachable_primary_is_left_early_and_reported(state);
+    the_client_quickly_leaves_an_unreachable_primary_and_reports_it_to_followers(state);
     member_cut_off(&w->members[1]);
     await_ping(w);
     world_pass(w, 2 * VXC_CLIENT_PATH_CHECK_MS + 300);
@@ -175,7 +176,8 @@ static void a_slow_primary_is_kept_and_costs_no_handshake(void **state)
     assert_int_equal(w->members[1].handshakes + w->members[2].handshakes, 0);
 }
 
-static void an_outage_of_the_whole_network_gets_the_full_timeout(void **state)
+static void
+the_client_keeps_its_primary_for_the_full_timeout_if_no_member_is_reachable(void **state)
 {
     struct world *w = *state;
 
@@ -213,14 +215,14 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(an_outage_costs_one_handshake_per_member),
-        TEST(a_kept_connection_is_replaced_when_it_is_closed_or_old),
+        TEST(a_pooled_connection_is_replaced_when_it_is_closed_or_too_old),
         TEST(a_slow_handshake_with_the_new_primary_is_not_restarted),
         TEST(a_hung_member_does_not_block_the_search_for_the_primary),
         TEST(a_load_balancer_is_redialed_and_gets_no_unreachable_primary_report),
-        TEST(an_unreachable_primary_is_left_early_and_reported),
-        TEST(the_next_unreachable_primary_is_also_left_early),
+        TEST(the_client_quickly_leaves_an_unreachable_primary_and_reports_it_to_followers),
+        TEST(a_second_unreachable_primary_is_reported_as_quickly_as_the_first),
         TEST(a_slow_primary_is_kept_and_costs_no_handshake),
-        TEST(an_outage_of_the_whole_network_gets_the_full_timeout),
+        TEST(the_client_keeps_its_primary_for_the_full_timeout_if_no_member_is_reachable),
         TEST(a_client_learns_a_cluster_id_assigned_after_it_connected),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -142,7 +142,8 @@ static void redirected_writes_without_a_session_are_all_resent(void **state)
     peer_deinit(&p);
 }
 
-static void a_non_primary_with_an_unanswered_write_is_left_after_a_timeout(void **state)
+static void
+the_client_awaits_pending_write_replies_briefly_before_leaving_a_non_primary(void **state)
 {
     struct outcome first, second;
     struct vxc_frame frame;
@@ -649,7 +650,7 @@ static void an_error_text_without_an_address_gives_no_redirect(void **state)
     peer_deinit(&p);
 }
 
-static void a_write_is_not_sent_to_a_follower_without_a_cluster_id(void **state)
+static void a_write_is_not_sent_to_a_follower_whose_hello_has_no_cluster_id(void **state)
 {
     struct vxc_router router;
     const struct vxc_core_options options = {
@@ -674,9 +675,10 @@ int main(void)
         cmocka_unit_test(a_follower_serves_stale_reads_and_status_requests),
         cmocka_unit_test(the_primary_address_is_taken_from_an_error_text_or_redirect),
         cmocka_unit_test(an_error_text_without_an_address_gives_no_redirect),
-        cmocka_unit_test(a_write_is_not_sent_to_a_follower_without_a_cluster_id),
+        cmocka_unit_test(a_write_is_not_sent_to_a_follower_whose_hello_has_no_cluster_id),
         cmocka_unit_test(redirected_writes_without_a_session_are_all_resent),
-        cmocka_unit_test(a_non_primary_with_an_unanswered_write_is_left_after_a_timeout),
+        cmocka_unit_test(
+            the_client_awaits_pending_write_replies_briefly_before_leaving_a_non_primary),
         cmocka_unit_test(without_a_primary_a_request_fails_at_its_deadline_with_enotprimary),
         cmocka_unit_test(a_write_with_an_unknown_outcome_is_retried_only_in_a_session),
         cmocka_unit_test(a_session_resume_follows_the_redirect_of_a_follower),

@@ -199,7 +199,7 @@ static void an_idle_connection_is_pinged_and_a_silent_one_dropped(void **state)
     peer_deinit(&p);
 }
 
-static void the_no_response_error_counts_from_the_time_of_connecting(void **state)
+static void the_no_response_error_reports_the_time_elapsed_since_connecting(void **state)
 {
     struct vxc_error err = {0};
     char expected[64];
@@ -219,7 +219,7 @@ static void the_no_response_error_counts_from_the_time_of_connecting(void **stat
     peer_deinit(&p);
 }
 
-static void a_node_that_is_not_the_primary_is_left_and_the_request_kept(void **state)
+static void a_not_primary_reply_closes_the_connection_and_the_request_is_resent(void **state)
 {
     struct outcome put;
     struct vxc_frame frame;
@@ -334,8 +334,8 @@ int main(void)
         cmocka_unit_test(the_timeout_of_an_unsent_request_names_the_connection_error),
         cmocka_unit_test(a_busy_reply_is_retried_with_a_delay_until_the_deadline),
         cmocka_unit_test(an_idle_connection_is_pinged_and_a_silent_one_dropped),
-        cmocka_unit_test(the_no_response_error_counts_from_the_time_of_connecting),
-        cmocka_unit_test(a_node_that_is_not_the_primary_is_left_and_the_request_kept),
+        cmocka_unit_test(the_no_response_error_reports_the_time_elapsed_since_connecting),
+        cmocka_unit_test(a_not_primary_reply_closes_the_connection_and_the_request_is_resent),
         cmocka_unit_test(a_reply_that_arrives_byte_by_byte_is_reassembled),
         cmocka_unit_test(an_invalid_frame_from_the_server_is_a_connection_error),
         cmocka_unit_test(an_event_of_an_unknown_kind_is_ignored),

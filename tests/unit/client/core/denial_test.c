@@ -57,7 +57,7 @@ static void with_a_pending_write_only_a_denial_by_the_primary_is_final(void **st
     assert_string_equal(put.message, REASON);
 }
 
-static void a_denial_by_a_follower_is_final_only_after_the_lag_allowance(void **state)
+static void a_denial_by_a_follower_is_final_only_after_it_has_had_time_to_catch_up(void **state)
 {
     (void)state;
     assert_int_equal(refuse_hello(false), VXC_ENOTPRIMARY);
@@ -86,7 +86,8 @@ static void a_request_that_a_follower_denies_goes_to_the_primary(void **state)
     assert_int_equal(put.code, VXC_EDENIED);
 }
 
-static void a_denial_leaves_a_sent_acquire_unknown_and_cancels_it_on_resume(void **state)
+static void
+a_denial_fails_a_sent_acquire_with_eunknown_and_the_resume_cancels_the_acquire(void **state)
 {
     struct outcome acquire, get, unsent;
 
@@ -121,7 +122,7 @@ static int refuse_resume(int code)
 }
 
 /* Earlier releases send no refusal in the hello reply. */
-static void a_denied_resume_keeps_the_session_for_one_timeout(void **state)
+static void a_session_expires_only_after_its_resume_has_been_denied_for_a_whole_lease(void **state)
 {
     (void)state;
     open_session(&p, &done);
@@ -158,10 +159,10 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
         TEST(with_a_pending_write_only_a_denial_by_the_primary_is_final),
-        TEST(a_denial_by_a_follower_is_final_only_after_the_lag_allowance),
+        TEST(a_denial_by_a_follower_is_final_only_after_it_has_had_time_to_catch_up),
         TEST(a_request_that_a_follower_denies_goes_to_the_primary),
-        TEST(a_denial_leaves_a_sent_acquire_unknown_and_cancels_it_on_resume),
-        TEST(a_denied_resume_keeps_the_session_for_one_timeout),
+        TEST(a_denial_fails_a_sent_acquire_with_eunknown_and_the_resume_cancels_the_acquire),
+        TEST(a_session_expires_only_after_its_resume_has_been_denied_for_a_whole_lease),
         TEST(a_session_that_the_server_refuses_is_lost_with_its_reason),
     };
 

@@ -154,7 +154,7 @@ static void confirm_release(struct peer *p, uint32_t request_id)
     assert_int_equal(peer_reply(p, &m, request_id), 0);
 }
 
-static void a_grant_that_arrives_after_its_release_is_not_held(void **state)
+static void a_lock_is_not_held_if_its_grant_arrives_after_the_release_reply(void **state)
 {
     struct session_done done;
     struct outcome acquired, released;
@@ -172,7 +172,7 @@ static void a_grant_that_arrives_after_its_release_is_not_held(void **state)
     peer_deinit(&p);
 }
 
-static void a_second_release_applies_to_the_next_grant(void **state)
+static void a_lock_is_not_held_after_a_pipelined_release_acquire_and_release(void **state)
 {
     struct session_done done;
     struct outcome acquired, released[2];
@@ -200,8 +200,8 @@ int main(void)
         cmocka_unit_test(the_grace_period_starts_at_the_first_disconnect),
         cmocka_unit_test(a_session_without_grace_keeps_its_lease),
         cmocka_unit_test(a_lock_counts_as_held_only_while_its_session_is_not_in_doubt),
-        cmocka_unit_test(a_grant_that_arrives_after_its_release_is_not_held),
-        cmocka_unit_test(a_second_release_applies_to_the_next_grant),
+        cmocka_unit_test(a_lock_is_not_held_if_its_grant_arrives_after_the_release_reply),
+        cmocka_unit_test(a_lock_is_not_held_after_a_pipelined_release_acquire_and_release),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

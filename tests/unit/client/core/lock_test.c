@@ -16,7 +16,7 @@ static uint32_t next_request(struct peer *p, uint16_t kind)
     return 0;
 }
 
-static void an_acquire_is_canceled_at_the_limit_of_requests_in_flight(void **state)
+static void a_timed_out_acquire_sends_its_cancel_even_at_the_pending_request_limit(void **state)
 {
     struct outcome acquire, put;
     struct session_done done;
@@ -101,7 +101,7 @@ static void a_session_abandoned_during_its_resume_is_left_to_expire(void **state
     peer_deinit(&p);
 }
 
-static void connection_attempts_are_short_until_the_session_is_in_doubt(void **state)
+static void the_connect_timeout_is_short_until_the_session_is_in_doubt(void **state)
 {
     static struct vxc_router router;
     const struct vxc_core_options options = {
@@ -124,11 +124,11 @@ static void connection_attempts_are_short_until_the_session_is_in_doubt(void **s
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_acquire_is_canceled_at_the_limit_of_requests_in_flight),
+        cmocka_unit_test(a_timed_out_acquire_sends_its_cancel_even_at_the_pending_request_limit),
         cmocka_unit_test(a_lock_whose_release_was_pipelined_is_never_held),
         cmocka_unit_test(a_session_whose_close_has_failed_is_left_to_expire),
         cmocka_unit_test(a_session_abandoned_during_its_resume_is_left_to_expire),
-        cmocka_unit_test(connection_attempts_are_short_until_the_session_is_in_doubt),
+        cmocka_unit_test(the_connect_timeout_is_short_until_the_session_is_in_doubt),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

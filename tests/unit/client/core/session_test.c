@@ -109,7 +109,7 @@ static void a_rejected_session_open_is_reported_to_its_callback(void **state)
     peer_deinit(&p);
 }
 
-static void forcing_deadlines_fails_pending_requests_and_the_session_open(void **state)
+static void expire_all_times_out_pending_requests_and_fails_a_pending_session_open(void **state)
 {
     struct session_done done = {0};
     struct outcome read = {0};
@@ -167,7 +167,7 @@ static void tell_outcome(struct peer *p, uint8_t type, uint64_t sequence, uint64
     assert_int_equal(peer_send(p, &m, VXC_FRAME_EVENT, 0), 0);
 }
 
-static void an_acquire_is_answered_by_the_grant(void **state)
+static void a_queued_acquire_completes_exactly_once_when_the_lock_is_granted(void **state)
 {
     struct outcome acquire, put;
     struct session_done done;
@@ -382,7 +382,7 @@ static void a_read_reply_advances_the_event_resume_index(void **state)
 }
 
 /* Another client's write of the same entry may make an event behind it. */
-static void a_write_reply_advances_the_resume_index_only_to_the_prior_entry(void **state)
+static void after_a_write_reply_events_resume_from_the_index_before_the_write(void **state)
 {
     struct session_done done;
     struct vxc_frame frame;
@@ -801,7 +801,7 @@ static void the_grace_period_is_sent_on_open_on_resume_and_on_change(void **stat
     peer_deinit(&p);
 }
 
-static void keeping_a_session_for_a_handover_disables_its_grace_period(void **state)
+static void keep_full_lease_disables_the_grace_period_of_the_session_on_the_server(void **state)
 {
     struct session_done done;
     struct outcome put;
@@ -840,16 +840,16 @@ int main(void)
         cmocka_unit_test(unacknowledged_writes_are_sent_again_with_their_sequences),
         cmocka_unit_test(session_expiry_makes_the_outcome_of_sent_writes_unknown),
         cmocka_unit_test(a_rejected_session_open_is_reported_to_its_callback),
-        cmocka_unit_test(forcing_deadlines_fails_pending_requests_and_the_session_open),
+        cmocka_unit_test(expire_all_times_out_pending_requests_and_fails_a_pending_session_open),
         cmocka_unit_test(a_session_is_pinged_eight_times_in_its_lease),
-        cmocka_unit_test(an_acquire_is_answered_by_the_grant),
+        cmocka_unit_test(a_queued_acquire_completes_exactly_once_when_the_lock_is_granted),
         cmocka_unit_test(a_queued_acquire_reattaches_after_a_reconnect),
         cmocka_unit_test(a_timed_out_acquire_is_canceled_on_the_server),
         cmocka_unit_test(timed_out_and_canceled_lock_waits_have_different_results),
         cmocka_unit_test(events_repeated_after_a_resume_are_delivered_once),
         cmocka_unit_test(an_event_is_not_mistaken_for_a_duplicate_after_a_watch_removal),
         cmocka_unit_test(a_read_reply_advances_the_event_resume_index),
-        cmocka_unit_test(a_write_reply_advances_the_resume_index_only_to_the_prior_entry),
+        cmocka_unit_test(after_a_write_reply_events_resume_from_the_index_before_the_write),
         cmocka_unit_test(missed_events_are_reported_as_a_resync),
         cmocka_unit_test(events_resume_from_the_index_of_a_resync),
         cmocka_unit_test(an_expiry_event_from_the_server_ends_the_session),
@@ -862,7 +862,7 @@ int main(void)
         cmocka_unit_test(closing_the_own_session_reports_no_expiry_or_lost_lock),
         cmocka_unit_test(a_late_reply_renews_the_lease_only_from_its_request_time),
         cmocka_unit_test(the_grace_period_is_sent_on_open_on_resume_and_on_change),
-        cmocka_unit_test(keeping_a_session_for_a_handover_disables_its_grace_period),
+        cmocka_unit_test(keep_full_lease_disables_the_grace_period_of_the_session_on_the_server),
         cmocka_unit_test(a_silent_server_makes_the_session_doubtful_before_its_lease_is_over),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

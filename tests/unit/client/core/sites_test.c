@@ -179,7 +179,7 @@ static void push_members(struct fixture *f)
 
 /* ---- epochs ---- */
 
-static void a_lower_epoch_gets_no_request_and_its_redirect_is_ignored(void **state)
+static void a_node_of_an_older_epoch_gets_no_request_and_its_redirect_is_ignored(void **state)
 {
     struct fixture *f = *state;
 
@@ -283,7 +283,7 @@ static void a_failover_loses_the_session_and_its_log_indexes(void **state)
 
 /* ---- switchover ---- */
 
-static void a_write_completes_in_two_round_trips_on_a_learned_primary(void **state)
+static void after_a_redirect_the_hello_resume_and_write_are_pipelined_to_the_primary(void **state)
 {
     struct fixture *f = *state;
 
@@ -329,7 +329,8 @@ static void a_write_behind_an_unanswered_resume_may_have_been_applied(void **sta
     assert_int_equal(f->outcomes[0].code, VXC_EUNKNOWN);
 }
 
-static void a_site_name_implies_multiple_sites_until_the_members_are_known(void **state)
+static void
+a_non_default_site_in_the_hello_implies_multiple_sites_if_the_layout_is_unknown(void **state)
 {
     const struct {
         const char *site;
@@ -423,7 +424,7 @@ static void fall_back(struct fixture *f, uint32_t staleness_ms)
     assert_at(f, "a:2");
 }
 
-static void stale_reads_return_to_the_first_endpoint(void **state)
+static void stale_reads_move_back_from_the_primary_to_the_first_endpoint_after_a_delay(void **state)
 {
     struct fixture *f = *state;
 
@@ -451,7 +452,7 @@ static void stale_reads_return_to_the_first_endpoint(void **state)
     (void)expect(f, VXC_KIND_MAP_GET);
 }
 
-static void unbounded_stale_reads_also_return_to_the_first_endpoint(void **state)
+static void stale_reads_without_a_lag_limit_also_move_back_to_the_first_endpoint(void **state)
 {
     struct fixture *f = *state;
 
@@ -465,7 +466,7 @@ static void unbounded_stale_reads_also_return_to_the_first_endpoint(void **state
     assert_at(f, "a:1");
 }
 
-static void a_session_stays_on_the_primary(void **state)
+static void a_client_with_a_session_stays_on_the_primary_for_stale_reads(void **state)
 {
     struct fixture *f = *state;
 
@@ -478,7 +479,7 @@ static void a_session_stays_on_the_primary(void **state)
     (void)expect(f, VXC_KIND_MAP_GET);
 }
 
-static void a_read_without_a_fresh_node_fails_because_of_the_lag(void **state)
+static void a_stale_read_that_no_node_can_serve_fails_with_a_replication_lag_error(void **state)
 {
     struct fixture *f = *state;
 
@@ -493,21 +494,21 @@ static void a_read_without_a_fresh_node_fails_because_of_the_lag(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(a_lower_epoch_gets_no_request_and_its_redirect_is_ignored),
+        TEST(a_node_of_an_older_epoch_gets_no_request_and_its_redirect_is_ignored),
         TEST(epochs_are_compared_within_a_cluster),
         TEST(the_least_recently_seen_cluster_is_forgotten),
         TEST(a_higher_epoch_closes_the_connection_and_puts_locks_in_doubt),
         TEST(a_failover_loses_the_session_and_its_log_indexes),
-        TEST(a_write_completes_in_two_round_trips_on_a_learned_primary),
+        TEST(after_a_redirect_the_hello_resume_and_write_are_pipelined_to_the_primary),
         TEST(a_write_behind_an_unanswered_resume_may_have_been_applied),
-        TEST(a_site_name_implies_multiple_sites_until_the_members_are_known),
+        TEST(a_non_default_site_in_the_hello_implies_multiple_sites_if_the_layout_is_unknown),
         TEST(the_search_for_a_new_primary_starts_in_the_same_site),
         TEST(a_failover_request_is_neither_redirected_nor_retried),
         TEST(a_server_without_site_support_gets_no_bounded_stale_reads),
-        TEST(stale_reads_return_to_the_first_endpoint),
-        TEST(unbounded_stale_reads_also_return_to_the_first_endpoint),
-        TEST(a_session_stays_on_the_primary),
-        TEST(a_read_without_a_fresh_node_fails_because_of_the_lag),
+        TEST(stale_reads_move_back_from_the_primary_to_the_first_endpoint_after_a_delay),
+        TEST(stale_reads_without_a_lag_limit_also_move_back_to_the_first_endpoint),
+        TEST(a_client_with_a_session_stays_on_the_primary_for_stale_reads),
+        TEST(a_stale_read_that_no_node_can_serve_fails_with_a_replication_lag_error),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

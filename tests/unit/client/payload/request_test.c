@@ -55,7 +55,7 @@ static void every_operation_encodes_to_a_decodable_request(void **state)
 }
 
 /* No field of the schema is left empty: each finds its value in a full request. */
-static void every_field_of_every_operation_is_filled(void **state)
+static void the_request_encoder_sets_every_schema_field_of_every_operation(void **state)
 {
     (void)state;
     for (size_t i = 0; i < OPERATIONS_COUNT; i++) {
@@ -270,7 +270,7 @@ static void the_row_iterator_yields_each_row_once(void **state)
     vxc_buffer_free(&payload);
 }
 
-static void a_member_is_read_from_its_record(void **state)
+static void a_member_record_is_decoded_and_a_malformed_one_is_rejected(void **state)
 {
     struct vxc_message m = {.kind = VXC_KIND_MEMBER_INFO};
     struct vxc_member_record member;
@@ -329,8 +329,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_operation_encodes_to_a_decodable_request),
-        cmocka_unit_test(every_field_of_every_operation_is_filled),
-        cmocka_unit_test(a_member_is_read_from_its_record),
+        cmocka_unit_test(the_request_encoder_sets_every_schema_field_of_every_operation),
+        cmocka_unit_test(a_member_record_is_decoded_and_a_malformed_one_is_rejected),
         cmocka_unit_test(site_records_distinguish_an_unknown_lag_from_zero),
         cmocka_unit_test(operations_are_classified_as_reads_writes_or_membership_changes),
         cmocka_unit_test(oversized_names_keys_and_values_are_rejected_before_sending),

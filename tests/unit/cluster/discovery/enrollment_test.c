@@ -96,7 +96,7 @@ static void is_refused(const char *reason)
     }
 }
 
-static void a_follower_names_the_primary(void **state)
+static void a_follower_answers_an_enrollment_request_with_the_address_of_the_primary(void **state)
 {
     (void)state;
     create(3);
@@ -156,7 +156,7 @@ static void an_address_in_the_member_table_cannot_be_enrolled_again(void **state
     is_refused("member 2 (pod:7400) is unreachable");
 }
 
-static void a_candidate_needs_an_address_of_its_own(void **state)
+static void a_candidate_with_an_empty_address_or_that_of_a_member_is_refused(void **state)
 {
     (void)state;
     create(3);
@@ -166,7 +166,7 @@ static void a_candidate_needs_an_address_of_its_own(void **state)
     is_refused("give each node its own --advertise");
 }
 
-static void an_unreachable_voter_must_be_removed_first(void **state)
+static void enrollment_is_refused_until_an_unreachable_voter_is_removed(void **state)
 {
     char advice[32];
     uint64_t lost;
@@ -187,7 +187,7 @@ static void an_unreachable_voter_must_be_removed_first(void **state)
     assert_int_equal(enroll(), 4);
 }
 
-static void an_unreachable_standby_blocks_only_its_address(void **state)
+static void an_unreachable_standby_blocks_enrollment_only_from_its_own_address(void **state)
 {
     (void)state;
     create(1);
@@ -209,7 +209,7 @@ static void the_number_of_members_is_limited(void **state)
     is_refused("the limit of 16 members");
 }
 
-static void an_early_copy_of_a_member_directory_is_not_admitted(void **state)
+static void a_data_directory_copied_from_a_member_before_it_joined_cannot_enroll(void **state)
 {
     static const uint8_t first_start[8] = {[4] = 1};
     const struct vxc_command announce = {
@@ -226,16 +226,21 @@ static void an_early_copy_of_a_member_directory_is_not_admitted(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_teardown(a_follower_names_the_primary, destroy),
+        cmocka_unit_test_teardown(
+            a_follower_answers_an_enrollment_request_with_the_address_of_the_primary, destroy),
         cmocka_unit_test_teardown(a_member_of_a_standby_site_is_not_promoted, destroy),
         cmocka_unit_test_teardown(only_a_request_for_this_cluster_adds_a_member, destroy),
         cmocka_unit_test_teardown(a_primary_without_discover_adds_no_member, destroy),
         cmocka_unit_test_teardown(an_address_in_the_member_table_cannot_be_enrolled_again, destroy),
-        cmocka_unit_test_teardown(a_candidate_needs_an_address_of_its_own, destroy),
-        cmocka_unit_test_teardown(an_unreachable_voter_must_be_removed_first, destroy),
-        cmocka_unit_test_teardown(an_unreachable_standby_blocks_only_its_address, destroy),
+        cmocka_unit_test_teardown(a_candidate_with_an_empty_address_or_that_of_a_member_is_refused,
+                                  destroy),
+        cmocka_unit_test_teardown(enrollment_is_refused_until_an_unreachable_voter_is_removed,
+                                  destroy),
+        cmocka_unit_test_teardown(
+            an_unreachable_standby_blocks_enrollment_only_from_its_own_address, destroy),
         cmocka_unit_test_teardown(the_number_of_members_is_limited, destroy),
-        cmocka_unit_test_teardown(an_early_copy_of_a_member_directory_is_not_admitted, destroy),
+        cmocka_unit_test_teardown(
+            a_data_directory_copied_from_a_member_before_it_joined_cannot_enroll, destroy),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -177,7 +177,7 @@ static void sites_that_each_list_themselves_first_form_no_cluster(void **state)
     }
 }
 
-static void a_list_that_does_not_single_out_the_founders_is_refused(void **state)
+static void founding_waits_if_the_discovery_list_does_not_separate_the_first_site(void **state)
 {
     (void)state;
     create(6, 3);
@@ -216,7 +216,8 @@ static void a_node_that_a_member_has_contacted_joins_its_cluster(void **state)
     assert_true(asks_to_join(0, cluster_a));
 }
 
-static void a_listed_cluster_is_preferred_to_one_that_made_contact(void **state)
+static void
+a_cluster_in_the_discovery_list_is_preferred_to_one_that_contacted_the_node(void **state)
 {
     (void)state;
     create(1, 3);
@@ -332,7 +333,7 @@ static void founding_waits_until_every_founder_has_agreed(void **state)
     waits(2, "another node has agreed to different founders");
 }
 
-static void a_declined_list_releases_its_promises(void **state)
+static void promises_to_a_founder_list_are_withdrawn_once_a_founder_declines_the_list(void **state)
 {
     (void)state;
     create(3, 2);
@@ -374,7 +375,7 @@ static void a_response_from_an_earlier_attempt_does_not_count_as_agreement(void 
     waits(0, "has not agreed yet");
 }
 
-static void one_running_member_of_the_agreed_cluster_completes_founding(void **state)
+static void a_founder_completes_founding_on_finding_one_member_of_the_agreed_cluster(void **state)
 {
     (void)state;
     create(3, 3);
@@ -515,7 +516,7 @@ static void round_trip(const struct vxc_formation_record *record, struct vxc_buf
     }
 }
 
-static void the_record_has_its_golden_bytes(void **state)
+static void the_formation_record_round_trips_and_matches_its_golden_bytes(void **state)
 {
     struct vxc_buffer bytes = {0};
 
@@ -619,9 +620,10 @@ int main(void)
         cmocka_unit_test(founders_get_ids_in_the_order_of_their_addresses),
         cmocka_unit_test(the_first_site_of_the_list_founds_the_cluster),
         cmocka_unit_test(sites_that_each_list_themselves_first_form_no_cluster),
-        cmocka_unit_test(a_list_that_does_not_single_out_the_founders_is_refused),
+        cmocka_unit_test(founding_waits_if_the_discovery_list_does_not_separate_the_first_site),
         cmocka_unit_test(a_node_that_a_member_has_contacted_joins_its_cluster),
-        cmocka_unit_test(a_listed_cluster_is_preferred_to_one_that_made_contact),
+        cmocka_unit_test(
+            a_cluster_in_the_discovery_list_is_preferred_to_one_that_contacted_the_node),
         cmocka_unit_test(contact_by_an_anonymous_member_or_the_wrong_cluster_is_ignored),
         cmocka_unit_test(founding_waits_if_there_are_too_few_or_too_many_nodes),
         cmocka_unit_test(a_node_with_two_addresses_counts_once),
@@ -630,15 +632,15 @@ int main(void)
         cmocka_unit_test(misconfigured_nodes_prevent_founding),
         cmocka_unit_test(copies_of_one_data_directory_neither_found_nor_join),
         cmocka_unit_test(founding_waits_until_every_founder_has_agreed),
-        cmocka_unit_test(a_declined_list_releases_its_promises),
+        cmocka_unit_test(promises_to_a_founder_list_are_withdrawn_once_a_founder_declines_the_list),
         cmocka_unit_test(a_response_from_an_earlier_attempt_does_not_count_as_agreement),
-        cmocka_unit_test(one_running_member_of_the_agreed_cluster_completes_founding),
+        cmocka_unit_test(a_founder_completes_founding_on_finding_one_member_of_the_agreed_cluster),
         cmocka_unit_test(a_candidate_reports_why_it_cannot_join_yet),
         cmocka_unit_test(joining_an_existing_cluster_cancels_a_founding_promise),
         cmocka_unit_test(two_clusters_are_reported_and_neither_is_joined),
         cmocka_unit_test(a_pinned_id_chooses_the_cluster_and_prevents_founding),
         cmocka_unit_test(a_pinned_cluster_id_overrides_a_founding_promise),
-        cmocka_unit_test(the_record_has_its_golden_bytes),
+        cmocka_unit_test(the_formation_record_round_trips_and_matches_its_golden_bytes),
         cmocka_unit_test(the_largest_record_round_trips),
         cmocka_unit_test(every_flipped_bit_and_every_truncation_is_corruption),
         cmocka_unit_test(a_valid_checksum_does_not_excuse_invalid_contents),

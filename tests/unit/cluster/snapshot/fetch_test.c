@@ -809,7 +809,8 @@ static void a_chunk_that_arrives_slowly_is_not_requested_again(void **state)
     deinit(&f);
 }
 
-static void a_snapshot_from_the_same_site_must_have_the_announced_term(void **state)
+static void
+a_snapshot_from_a_same_site_peer_must_have_the_term_that_the_primary_announced(void **state)
 {
     struct fixture f;
     uint64_t term;
@@ -835,7 +836,7 @@ static void a_snapshot_from_the_same_site_must_have_the_announced_term(void **st
     deinit(&f);
 }
 
-static void a_site_member_is_awaited_only_while_it_makes_progress(void **state)
+static void a_fetch_from_a_same_site_peer_times_out_if_the_peer_stalls_or_is_silent(void **state)
 {
     struct fixture f;
 
@@ -855,7 +856,7 @@ static void a_site_member_is_awaited_only_while_it_makes_progress(void **state)
     deinit(&f);
 }
 
-static void a_refusal_by_a_site_member_keeps_the_partial_download(void **state)
+static void a_partial_download_is_kept_if_a_same_site_peer_refuses_the_fetch(void **state)
 {
     struct fixture f;
 
@@ -881,9 +882,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_chunk_that_arrives_slowly_is_not_requested_again),
-        cmocka_unit_test(a_snapshot_from_the_same_site_must_have_the_announced_term),
-        cmocka_unit_test(a_site_member_is_awaited_only_while_it_makes_progress),
-        cmocka_unit_test(a_refusal_by_a_site_member_keeps_the_partial_download),
+        cmocka_unit_test(
+            a_snapshot_from_a_same_site_peer_must_have_the_term_that_the_primary_announced),
+        cmocka_unit_test(a_fetch_from_a_same_site_peer_times_out_if_the_peer_stalls_or_is_silent),
+        cmocka_unit_test(a_partial_download_is_kept_if_a_same_site_peer_refuses_the_fetch),
         cmocka_unit_test(a_snapshot_is_fetched_with_a_limited_number_of_chunks_in_flight),
         cmocka_unit_test(the_download_becomes_the_state_file_without_a_copy),
         cmocka_unit_test(a_slow_disk_throttles_the_transfer_without_a_timeout),

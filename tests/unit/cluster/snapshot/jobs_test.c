@@ -144,7 +144,7 @@ static void a_slow_reader_delays_the_next_snapshot_but_is_not_evicted(void **sta
     deinit(&f);
 }
 
-static void only_a_stalled_reader_loses_its_slot(void **state)
+static void at_the_snapshot_limit_only_a_snapshot_with_a_stalled_reader_is_evicted(void **state)
 {
     enum { STALLED = 1, LAST = VXC_SNAPSHOTS_MAX };
     struct fixture f;
@@ -201,7 +201,7 @@ static void a_stream_stays_within_its_buffer_and_uses_no_file(void **state)
     deinit(&f);
 }
 
-static void a_staged_snapshot_completes_unread_and_stays_readable(void **state)
+static void a_snapshot_staged_in_a_file_completes_without_a_reader_and_stays_readable(void **state)
 {
     struct fixture f;
 
@@ -243,9 +243,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_slow_reader_delays_the_next_snapshot_but_is_not_evicted),
         cmocka_unit_test(a_stream_stays_within_its_buffer_and_uses_no_file),
-        cmocka_unit_test(a_staged_snapshot_completes_unread_and_stays_readable),
+        cmocka_unit_test(a_snapshot_staged_in_a_file_completes_without_a_reader_and_stays_readable),
         cmocka_unit_test(streams_wait_in_order_but_not_for_a_stalled_reader),
-        cmocka_unit_test(only_a_stalled_reader_loses_its_slot),
+        cmocka_unit_test(at_the_snapshot_limit_only_a_snapshot_with_a_stalled_reader_is_evicted),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

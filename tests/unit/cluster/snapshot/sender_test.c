@@ -303,7 +303,8 @@ static void put_random(struct world *w, int count)
     }
 }
 
-static void two_peers_fetch_under_load_and_only_older_releases_need_a_file(void **state)
+static void
+snapshots_are_streamed_under_load_and_staged_in_a_file_only_for_older_peers(void **state)
 {
     (void)state;
     for (int are_released = 0; are_released < 2; are_released++) {
@@ -331,7 +332,8 @@ static void two_peers_fetch_under_load_and_only_older_releases_need_a_file(void 
     }
 }
 
-static void a_stream_continues_after_a_restart_and_is_replaced_if_it_cannot(void **state)
+static void
+a_restarted_receiver_resumes_its_snapshot_only_if_it_kept_the_partial_download(void **state)
 {
     (void)state;
     for (int keeps_files = 0; keeps_files < 2; keeps_files++) {
@@ -719,7 +721,7 @@ static void the_log_is_held_until_the_peer_has_replayed_it(void **state)
     unmake_world(&w);
 }
 
-static void a_primary_that_is_low_on_space_holds_no_log_for_a_replay(void **state)
+static void low_disk_space_releases_the_log_held_for_a_peer_that_installed_a_snapshot(void **state)
 {
     struct world w;
 
@@ -732,7 +734,8 @@ static void a_primary_that_is_low_on_space_holds_no_log_for_a_replay(void **stat
     unmake_world(&w);
 }
 
-static void a_peer_that_stops_replaying_gets_a_newer_snapshot_or_times_out(void **state)
+static void
+a_peer_stuck_after_an_install_gets_a_newer_snapshot_and_its_log_hold_expires(void **state)
 {
     struct world w;
     const uint64_t index = install_behind(&w);
@@ -843,8 +846,10 @@ static void an_urgent_transfer_is_not_throttled(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(two_peers_fetch_under_load_and_only_older_releases_need_a_file),
-        cmocka_unit_test(a_stream_continues_after_a_restart_and_is_replaced_if_it_cannot),
+        cmocka_unit_test(
+            snapshots_are_streamed_under_load_and_staged_in_a_file_only_for_older_peers),
+        cmocka_unit_test(
+            a_restarted_receiver_resumes_its_snapshot_only_if_it_kept_the_partial_download),
         cmocka_unit_test(the_log_after_a_snapshot_is_retained_until_the_snapshot_is_idle),
         cmocka_unit_test(the_log_retained_after_a_snapshot_is_bounded),
         cmocka_unit_test(a_transfer_continues_after_connection_backpressure),
@@ -855,8 +860,9 @@ int main(void)
         cmocka_unit_test(low_disk_space_drops_a_cross_site_snapshot_with_retry_backoff),
         cmocka_unit_test(the_log_held_for_a_cross_site_snapshot_is_bounded_by_the_retention),
         cmocka_unit_test(the_log_is_held_until_the_peer_has_replayed_it),
-        cmocka_unit_test(a_primary_that_is_low_on_space_holds_no_log_for_a_replay),
-        cmocka_unit_test(a_peer_that_stops_replaying_gets_a_newer_snapshot_or_times_out),
+        cmocka_unit_test(low_disk_space_releases_the_log_held_for_a_peer_that_installed_a_snapshot),
+        cmocka_unit_test(
+            a_peer_stuck_after_an_install_gets_a_newer_snapshot_and_its_log_hold_expires),
         cmocka_unit_test(a_transfer_is_throttled_while_clients_are_active),
         cmocka_unit_test(an_urgent_transfer_is_not_throttled),
     };

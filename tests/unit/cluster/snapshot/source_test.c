@@ -68,7 +68,8 @@ static void a_site_needs_one_wan_transfer_under_any_interleaving(void **state)
     }
 }
 
-static void the_primary_is_asked_after_every_neighbor_has_failed(void **state)
+static void
+a_snapshot_is_fetched_from_the_primary_after_all_same_site_peers_have_failed(void **state)
 {
     const uint64_t neighbors[] = {6, 4};
     struct vxc_fetch_source_selector source;
@@ -86,7 +87,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_site_needs_one_wan_transfer_under_any_interleaving),
-        cmocka_unit_test(the_primary_is_asked_after_every_neighbor_has_failed),
+        cmocka_unit_test(
+            a_snapshot_is_fetched_from_the_primary_after_all_same_site_peers_have_failed),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -97,7 +97,8 @@ static void the_pauses_are_proportional_to_the_load(void **state)
     }
 }
 
-static void a_slow_reader_is_awaited_spilled_or_aborted(void **state)
+static void
+disk_usage_decides_if_a_slowly_read_snapshot_waits_spills_to_a_file_or_aborts(void **state)
 {
     static const struct {
         uint64_t growth;
@@ -127,7 +128,7 @@ static void a_slow_reader_is_awaited_spilled_or_aborted(void **state)
     }
 }
 
-static void state_file_growth_suspends_pauses_until_the_snapshot_is_written(void **state)
+static void state_file_growth_suspends_throttling_until_the_snapshot_is_written(void **state)
 {
     static const struct {
         uint64_t disk_free, growth;
@@ -146,7 +147,7 @@ static void state_file_growth_suspends_pauses_until_the_snapshot_is_written(void
     }
 }
 
-static void growth_of_the_held_log_ends_the_pauses(void **state)
+static void throttling_stops_when_the_retained_log_exceeds_twice_the_state_size(void **state)
 {
     (void)state;
     begin(PLENTY);
@@ -157,7 +158,7 @@ static void growth_of_the_held_log_ends_the_pauses(void **state)
     assert_false(pauses_after(BUSY, PLENTY));
 }
 
-static void a_commit_without_disk_space_ends_the_pauses(void **state)
+static void throttling_stops_when_a_state_commit_lacks_disk_space(void **state)
 {
     (void)state;
     begin(PLENTY);
@@ -211,11 +212,12 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_snapshot_pauses_only_while_the_node_is_busy),
         cmocka_unit_test(the_pauses_are_proportional_to_the_load),
-        cmocka_unit_test(a_slow_reader_is_awaited_spilled_or_aborted),
+        cmocka_unit_test(
+            disk_usage_decides_if_a_slowly_read_snapshot_waits_spills_to_a_file_or_aborts),
         cmocka_unit_test(snapshot_reads_yield_to_requests_that_wait_for_the_disk),
-        cmocka_unit_test(state_file_growth_suspends_pauses_until_the_snapshot_is_written),
-        cmocka_unit_test(growth_of_the_held_log_ends_the_pauses),
-        cmocka_unit_test(a_commit_without_disk_space_ends_the_pauses),
+        cmocka_unit_test(state_file_growth_suspends_throttling_until_the_snapshot_is_written),
+        cmocka_unit_test(throttling_stops_when_the_retained_log_exceeds_twice_the_state_size),
+        cmocka_unit_test(throttling_stops_when_a_state_commit_lacks_disk_space),
         cmocka_unit_test(a_throttled_snapshot_file_is_freed_with_pauses),
     };
 

@@ -124,7 +124,7 @@ static void writes_do_not_wait_for_the_commit_of_a_checkpoint(void **state)
     finish(&c);
 }
 
-static void a_checkpoint_is_skipped_when_the_queue_is_full(void **state)
+static void a_node_skips_a_checkpoint_when_its_queue_of_pending_state_commits_is_full(void **state)
 {
     struct cluster c;
     const uint64_t id = start_stalled(&c, 3, PRIMARY);
@@ -150,7 +150,8 @@ static void a_checkpoint_is_skipped_when_the_queue_is_full(void **state)
     finish(&c);
 }
 
-static void queued_checkpoints_share_the_memory_of_one_commit(void **state)
+static void
+checkpoints_queued_behind_a_hung_commit_stay_within_one_commit_memory_budget(void **state)
 {
     static char value[16 * 1024];
     struct cluster c;
@@ -243,7 +244,7 @@ static void a_follower_whose_state_hangs_votes_but_is_not_elected(void **state)
     }
 }
 
-static void a_stalled_node_with_the_newest_log_unblocks_the_election(void **state)
+static void a_healthy_node_is_elected_even_if_only_a_stalled_node_has_the_newest_log(void **state)
 {
     struct cluster c;
     const uint64_t id = start_stalled(&c, 3, FOLLOWER);
@@ -319,7 +320,7 @@ static uint64_t start_paced(struct cluster *c)
     return id;
 }
 
-static void pacing_ends_when_the_writes_stop(void **state)
+static void a_state_commit_is_no_longer_throttled_once_writes_stop(void **state)
 {
     struct cluster c;
     const uint64_t id = start_paced(&c);
@@ -330,7 +331,7 @@ static void pacing_ends_when_the_writes_stop(void **state)
     finish(&c);
 }
 
-static void pacing_ends_at_a_checkpoint(void **state)
+static void a_state_commit_is_no_longer_throttled_after_a_checkpoint(void **state)
 {
     struct cluster c;
     const uint64_t id = start_paced(&c);
@@ -342,7 +343,7 @@ static void pacing_ends_at_a_checkpoint(void **state)
     finish(&c);
 }
 
-static void pacing_ends_when_the_next_commit_is_large(void **state)
+static void a_state_commit_is_no_longer_throttled_once_the_next_commit_is_large(void **state)
 {
     struct cluster c;
     const uint64_t id = start_paced(&c);
@@ -381,17 +382,18 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(writes_do_not_wait_for_the_commit_of_a_checkpoint),
         cmocka_unit_test(the_log_is_truncated_while_a_commit_is_pending),
-        cmocka_unit_test(a_checkpoint_is_skipped_when_the_queue_is_full),
-        cmocka_unit_test(queued_checkpoints_share_the_memory_of_one_commit),
+        cmocka_unit_test(a_node_skips_a_checkpoint_when_its_queue_of_pending_state_commits_is_full),
+        cmocka_unit_test(
+            checkpoints_queued_behind_a_hung_commit_stay_within_one_commit_memory_budget),
         cmocka_unit_test(a_primary_whose_state_hangs_hands_over_to_a_healthy_follower),
         cmocka_unit_test(a_primary_under_back_pressure_hands_over),
         cmocka_unit_test(a_follower_whose_state_hangs_votes_but_is_not_elected),
-        cmocka_unit_test(a_stalled_node_with_the_newest_log_unblocks_the_election),
+        cmocka_unit_test(a_healthy_node_is_elected_even_if_only_a_stalled_node_has_the_newest_log),
         cmocka_unit_test(state_files_that_are_all_slow_cause_no_election),
         cmocka_unit_test(a_single_node_whose_state_hangs_keeps_serving),
-        cmocka_unit_test(pacing_ends_when_the_writes_stop),
-        cmocka_unit_test(pacing_ends_at_a_checkpoint),
-        cmocka_unit_test(pacing_ends_when_the_next_commit_is_large),
+        cmocka_unit_test(a_state_commit_is_no_longer_throttled_once_writes_stop),
+        cmocka_unit_test(a_state_commit_is_no_longer_throttled_after_a_checkpoint),
+        cmocka_unit_test(a_state_commit_is_no_longer_throttled_once_the_next_commit_is_large),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

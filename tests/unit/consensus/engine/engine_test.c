@@ -489,7 +489,7 @@ static void bare_engine_keeps_the_term_when_it_elects_itself(void **state)
     vxc_buffer_free(&configuration);
 }
 
-static void guard_g3_raises_the_term_before_a_timeout_that_elects(void **state)
+static void guard_g3_raises_the_term_when_a_sole_voter_elects_itself_on_a_timeout(void **state)
 {
     struct node node;
     struct vxc_buffer alone = {0};
@@ -680,7 +680,7 @@ static void bare_engine_records_a_batched_config_change_at_the_wrong_index(void 
     vxc_buffer_free(&four);
 }
 
-static void guard_g1_makes_every_change_the_first_of_its_batch(void **state)
+static void guard_g1_records_a_batched_config_change_at_its_own_index(void **state)
 {
     struct node node;
     struct vxc_buffer four = {0}, three = {0};
@@ -1347,7 +1347,7 @@ static void bare_engine_answers_a_stale_pre_vote_without_its_current_term(void *
 }
 
 /* Two of three are left: one has the newest log and an old term, the other one the reverse. */
-static void guard_g9_lets_the_newest_log_win_in_spite_of_an_old_term(void **state)
+static void guard_g9_elects_the_node_with_the_newest_log_even_if_its_term_is_behind(void **state)
 {
     struct node nodes[2];
     struct wire wire = {0};
@@ -1500,7 +1500,7 @@ int main(void)
         cmocka_unit_test(sole_voter_leads_at_once_with_a_raised_and_stored_term),
         cmocka_unit_test(guard_g3_raises_the_term_at_every_start),
         cmocka_unit_test(bare_engine_keeps_the_term_when_it_elects_itself),
-        cmocka_unit_test(guard_g3_raises_the_term_before_a_timeout_that_elects),
+        cmocka_unit_test(guard_g3_raises_the_term_when_a_sole_voter_elects_itself_on_a_timeout),
         cmocka_unit_test(guard_g3_ignores_a_transfer_to_a_sole_voter),
         cmocka_unit_test(submitted_entry_commits_when_durable_and_not_before),
         cmocka_unit_test(follower_refuses_a_submit_and_keeps_its_log),
@@ -1508,7 +1508,7 @@ int main(void)
         cmocka_unit_test(restart_with_an_empty_log_continues_after_the_snapshot_index),
         cmocka_unit_test(start_reports_an_unreadable_configuration),
         cmocka_unit_test(bare_engine_records_a_batched_config_change_at_the_wrong_index),
-        cmocka_unit_test(guard_g1_makes_every_change_the_first_of_its_batch),
+        cmocka_unit_test(guard_g1_records_a_batched_config_change_at_its_own_index),
         cmocka_unit_test(bare_engine_answers_a_stale_term_like_a_success),
         cmocka_unit_test(guard_g2_answers_a_stale_term_with_a_refusal),
         cmocka_unit_test(guard_g2_drops_a_snapshot_from_a_stale_term),
@@ -1529,7 +1529,7 @@ int main(void)
         cmocka_unit_test(guard_g8_grants_votes_even_as_a_non_voter),
         cmocka_unit_test(guard_g8_refuses_votes_while_the_leader_is_in_contact),
         cmocka_unit_test(bare_engine_answers_a_stale_pre_vote_without_its_current_term),
-        cmocka_unit_test(guard_g9_lets_the_newest_log_win_in_spite_of_an_old_term),
+        cmocka_unit_test(guard_g9_elects_the_node_with_the_newest_log_even_if_its_term_is_behind),
         cmocka_unit_test(invalid_raft_messages_are_rejected),
         cmocka_unit_test(an_append_from_a_second_leader_of_the_same_term_is_rejected),
         cmocka_unit_test(a_backward_clock_step_is_ignored),

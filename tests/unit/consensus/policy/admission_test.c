@@ -25,7 +25,7 @@ static enum vxc_admission decide(const struct vxc_admission_facts *facts,
         facts, &(struct vxc_admission_request){write_class, SIZE, SIZE, SIZE, SIZE});
 }
 
-static void each_write_class_is_rejected_at_its_own_log_reserve(void **state)
+static void removals_need_less_free_log_space_than_writes_that_grow_the_state(void **state)
 {
     struct vxc_admission_facts facts = healthy;
 
@@ -54,7 +54,8 @@ static void all_write_classes_wait_if_a_truncation_will_free_log_space(void **st
     assert_int_equal(decide(&facts, VXC_WRITE_GROWTH), VXC_REJECT_MEMORY);
 }
 
-static void a_write_that_exceeds_the_segments_waits_for_larger_ones(void **state)
+static void
+a_write_larger_than_a_log_segment_waits_if_the_log_can_grow_or_be_truncated(void **state)
 {
     struct vxc_admission_facts facts = healthy;
 
@@ -85,7 +86,7 @@ static void a_full_disk_rejects_only_writes_that_grow_the_state(void **state)
     assert_int_equal(decide(&facts, VXC_WRITE_REMOVAL), VXC_ACCEPT);
 }
 
-static void session_writes_may_use_a_quarter_of_the_reserve_on_a_full_disk(void **state)
+static void session_writes_on_a_full_disk_may_use_a_quarter_of_the_state_files_reserve(void **state)
 {
     struct vxc_admission_facts facts = healthy;
     struct vxc_space disk = full_disk;
@@ -109,7 +110,8 @@ static void session_writes_may_use_a_quarter_of_the_reserve_on_a_full_disk(void 
     assert_int_equal(decide(&facts, VXC_WRITE_SESSION), VXC_ACCEPT);
 }
 
-static void session_writes_have_an_allowance_beyond_quota_and_follower_space(void **state)
+static void
+session_writes_get_a_limited_allowance_over_quota_or_when_followers_are_full(void **state)
 {
     struct vxc_admission_facts facts = healthy;
 
@@ -156,7 +158,7 @@ static void a_write_over_the_quota_waits_if_others_are_in_flight(void **state)
     assert_int_equal(decide(&facts, VXC_WRITE_GROWTH), VXC_WAIT_QUOTA);
 }
 
-static void admission_follows_the_majority_with_the_most_disk_space(void **state)
+static void a_write_is_rejected_if_no_majority_of_voters_has_disk_space_for_it(void **state)
 {
     const enum vxc_resource_shortage reports[] = {VXC_SHORTAGE_NONE, VXC_SHORTAGE_LOG,
                                                   VXC_SHORTAGE_HEADROOM, VXC_SHORTAGE_NONE,
@@ -177,15 +179,18 @@ static void admission_follows_the_majority_with_the_most_disk_space(void **state
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_write_class_is_rejected_at_its_own_log_reserve),
+        cmocka_unit_test(removals_need_less_free_log_space_than_writes_that_grow_the_state),
         cmocka_unit_test(all_write_classes_wait_if_a_truncation_will_free_log_space),
-        cmocka_unit_test(a_write_that_exceeds_the_segments_waits_for_larger_ones),
+        cmocka_unit_test(
+            a_write_larger_than_a_log_segment_waits_if_the_log_can_grow_or_be_truncated),
         cmocka_unit_test(a_full_disk_rejects_only_writes_that_grow_the_state),
-        cmocka_unit_test(session_writes_may_use_a_quarter_of_the_reserve_on_a_full_disk),
-        cmocka_unit_test(session_writes_have_an_allowance_beyond_quota_and_follower_space),
+        cmocka_unit_test(
+            session_writes_on_a_full_disk_may_use_a_quarter_of_the_state_files_reserve),
+        cmocka_unit_test(
+            session_writes_get_a_limited_allowance_over_quota_or_when_followers_are_full),
         cmocka_unit_test(after_a_failed_commit_writes_other_than_removals_are_rejected),
         cmocka_unit_test(a_write_over_the_quota_waits_if_others_are_in_flight),
-        cmocka_unit_test(admission_follows_the_majority_with_the_most_disk_space),
+        cmocka_unit_test(a_write_is_rejected_if_no_majority_of_voters_has_disk_space_for_it),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -182,7 +182,8 @@ static void a_requested_transfer_selects_the_least_impaired_follower(void **stat
     assert_int_equal(vxc_handover_best_follower(&facts), NONE);
 }
 
-static void the_hold_off_doubles_while_the_reason_recurs(void **state)
+static void
+the_minimum_time_between_handovers_doubles_while_the_same_impairment_recurs(void **state)
 {
     struct vxc_handover_facts facts = {IMPAIRED(CLIENTS)};
 
@@ -201,7 +202,8 @@ int main(void)
 {
     struct CMUnitTest tests[ROWS + 2] = {
         [ROWS] = cmocka_unit_test(a_requested_transfer_selects_the_least_impaired_follower),
-        cmocka_unit_test(the_hold_off_doubles_while_the_reason_recurs),
+        cmocka_unit_test(
+            the_minimum_time_between_handovers_doubles_while_the_same_impairment_recurs),
     };
 
     for (size_t i = 0; i < ROWS; i++) {

@@ -91,7 +91,7 @@ static void new_voters_are_chosen_from_the_voting_sites_with_the_fewest_voters(v
     promotes("6");
 }
 
-static void the_expected_voter_count_applies_once_reachable_voters_agree(void **state)
+static void the_intended_voter_count_changes_once_all_reachable_voters_agree_on_it(void **state)
 {
     (void)state;
     are("AAAb");
@@ -104,7 +104,7 @@ static void the_expected_voter_count_applies_once_reachable_voters_agree(void **
     assert_int_equal(intended.voters, 5);
 }
 
-static void without_expect_the_voter_count_follows_membership_changes(void **state)
+static void an_unconfigured_intended_voter_count_follows_membership_changes(void **state)
 {
     (void)state;
     expect = 0;
@@ -169,7 +169,8 @@ static void a_promotion_outside_the_target_site_abandons_a_switchover(void **sta
     assert_string_equal(intended.switchover_target, "");
 }
 
-static void vacancies_move_to_the_new_voters_site_if_no_voting_site_is_left(void **state)
+static void
+if_no_intended_site_has_a_voter_standbys_are_promoted_in_the_current_voters_site(void **state)
 {
     (void)state;
     are("AAAbbc");
@@ -223,14 +224,17 @@ int main(void)
         cmocka_unit_test_setup(a_removed_voter_is_replaced_only_from_its_own_site, reset),
         cmocka_unit_test_setup(new_voters_are_chosen_from_the_voting_sites_with_the_fewest_voters,
                                reset),
-        cmocka_unit_test_setup(the_expected_voter_count_applies_once_reachable_voters_agree, reset),
-        cmocka_unit_test_setup(without_expect_the_voter_count_follows_membership_changes, reset),
+        cmocka_unit_test_setup(
+            the_intended_voter_count_changes_once_all_reachable_voters_agree_on_it, reset),
+        cmocka_unit_test_setup(an_unconfigured_intended_voter_count_follows_membership_changes,
+                               reset),
         cmocka_unit_test_setup(a_demoted_member_is_not_promoted_automatically, reset),
         cmocka_unit_test_setup(a_site_stops_voting_with_the_demotion_of_its_last_voter, reset),
         cmocka_unit_test_setup(a_switchover_keeps_the_voter_count_and_promotes_no_old_voter, reset),
         cmocka_unit_test_setup(a_promotion_outside_the_target_site_abandons_a_switchover, reset),
-        cmocka_unit_test_setup(vacancies_move_to_the_new_voters_site_if_no_voting_site_is_left,
-                               reset),
+        cmocka_unit_test_setup(
+            if_no_intended_site_has_a_voter_standbys_are_promoted_in_the_current_voters_site,
+            reset),
         cmocka_unit_test_setup(a_restored_single_node_remembers_the_voting_sites, reset),
         cmocka_unit_test_setup(a_renamed_site_keeps_its_voters, reset),
         cmocka_unit_test_setup(a_founder_that_never_connected_can_be_replaced_from_another_site,

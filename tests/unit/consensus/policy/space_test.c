@@ -41,7 +41,7 @@ static void a_write_fits_up_to_the_headroom(void **state)
     assert_int_equal(vxc_space_check(&space, &idle, 5 * MIB + 1), VXC_SPACE_FULL);
 }
 
-static void a_small_map_limits_writes_like_a_small_disk(void **state)
+static void a_small_lmdb_map_limits_writes_like_a_small_disk(void **state)
 {
     struct vxc_space space = with_headroom(1000 * MIB);
 
@@ -55,7 +55,7 @@ static void a_small_map_limits_writes_like_a_small_disk(void **state)
     assert_int_equal(vxc_space_check(&space, &idle, 10 * MIB), VXC_SPACE_FITS);
 }
 
-static void a_backlog_delays_a_write_but_does_not_refuse_it(void **state)
+static void a_write_waits_if_uncommitted_writes_may_use_up_the_free_space(void **state)
 {
     const struct vxc_space space = with_headroom(5 * MIB);
     const struct vxc_space_backlog scattered = {.rows = 5000, .row_bytes = 500000};
@@ -115,7 +115,8 @@ static void fragmented_free_pages_fit_only_small_values(void **state)
 }
 
 /* Commits have turned most of the reserve into free pages, and another program has the rest. */
-static void a_fragmented_reserve_fits_a_session_value_of_a_few_pages(void **state)
+static void
+on_a_full_disk_small_session_writes_fit_in_the_fragmented_state_file_reserve(void **state)
 {
     struct vxc_space space = with_headroom(0);
 
@@ -132,7 +133,7 @@ static void a_fragmented_reserve_fits_a_session_value_of_a_few_pages(void **stat
     assert_int_equal(vxc_space_check_session(&space, &idle, 100), VXC_SPACE_FITS);
 }
 
-static void a_follower_accepts_entries_beyond_the_write_headroom(void **state)
+static void a_follower_still_stores_entries_when_no_space_is_left_for_client_writes(void **state)
 {
     const struct vxc_space space = with_headroom(0);
 
@@ -191,7 +192,8 @@ static void no_segment_is_kept_for_recycling_when_disk_space_is_low(void **state
     assert_true(vxc_space_recycled_log_bytes_max(&space) < space.segment);
 }
 
-static void a_log_without_a_spare_segment_claims_no_space_from_compaction(void **state)
+static void
+a_log_without_a_spare_segment_reserves_no_space_that_delays_state_compaction(void **state)
 {
     struct vxc_space space = with_headroom(0);
 
@@ -208,15 +210,17 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(log_retention_uses_at_most_half_of_the_unused_space),
         cmocka_unit_test(no_segment_is_kept_for_recycling_when_disk_space_is_low),
-        cmocka_unit_test(a_log_without_a_spare_segment_claims_no_space_from_compaction),
+        cmocka_unit_test(
+            a_log_without_a_spare_segment_reserves_no_space_that_delays_state_compaction),
         cmocka_unit_test(a_write_fits_up_to_the_headroom),
-        cmocka_unit_test(a_small_map_limits_writes_like_a_small_disk),
-        cmocka_unit_test(a_backlog_delays_a_write_but_does_not_refuse_it),
+        cmocka_unit_test(a_small_lmdb_map_limits_writes_like_a_small_disk),
+        cmocka_unit_test(a_write_waits_if_uncommitted_writes_may_use_up_the_free_space),
         cmocka_unit_test(a_write_waits_if_shrinking_the_log_can_free_space),
         cmocka_unit_test(a_write_waits_for_space_that_snapshots_hold),
         cmocka_unit_test(fragmented_free_pages_fit_only_small_values),
-        cmocka_unit_test(a_fragmented_reserve_fits_a_session_value_of_a_few_pages),
-        cmocka_unit_test(a_follower_accepts_entries_beyond_the_write_headroom),
+        cmocka_unit_test(
+            on_a_full_disk_small_session_writes_fit_in_the_fragmented_state_file_reserve),
+        cmocka_unit_test(a_follower_still_stores_entries_when_no_space_is_left_for_client_writes),
         cmocka_unit_test(segment_and_reserve_sizes_scale_with_the_disk_size),
     };
 

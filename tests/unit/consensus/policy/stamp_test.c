@@ -44,7 +44,7 @@ static uint64_t resumed_ms(uint64_t index, uint64_t term, uint64_t stamp_ms, boo
     return vxc_time_record_resumed_time_ms(&record, &last, &now, false);
 }
 
-static void a_stamp_follows_the_boot_clock_unless_it_is_stopped(void **state)
+static void cluster_time_advances_with_the_boot_clock_unless_it_is_marked_as_stopped(void **state)
 {
     (void)state;
     assert_int_equal(
@@ -98,7 +98,8 @@ static void an_empty_time_record_adds_no_downtime(void **state)
     assert_int_equal(vxc_time_record_resumed_time_ms(&none, &none.entry, &now, true), 0);
 }
 
-static void a_time_record_applies_to_earlier_entries_and_the_nodes_own_term(void **state)
+static void
+downtime_counts_if_the_log_ends_by_the_recorded_entry_or_in_a_term_the_node_led(void **state)
 {
     (void)state;
     assert_int_equal(resumed_ms(INDEX - 1, TERM, STAMP_MS - 1, false), STAMP_MS + DOWN_MS);
@@ -106,7 +107,8 @@ static void a_time_record_applies_to_earlier_entries_and_the_nodes_own_term(void
     assert_int_equal(resumed_ms(1000, PRIMARY_TERM, STAMP_MS + 9000, false), STAMP_MS + DOWN_MS);
 }
 
-static void a_time_record_applies_to_later_entries_only_within_its_span(void **state)
+static void
+downtime_counts_only_if_the_last_entry_is_stamped_soon_after_the_time_record(void **state)
 {
     const uint64_t end_ms = STAMP_MS + VXC_TIME_RECORD_SPAN_MS;
 
@@ -118,7 +120,8 @@ static void a_time_record_applies_to_later_entries_only_within_its_span(void **s
     assert_int_equal(resumed_ms(INDEX + 1, TERM, STAMP_MS + 1000, false), STAMP_MS + 1000);
 }
 
-static void a_time_record_does_not_apply_to_a_snapshot_or_another_term(void **state)
+static void
+no_downtime_is_added_if_the_log_ends_in_a_later_snapshot_or_an_unrecorded_term(void **state)
 {
     (void)state;
     assert_int_equal(resumed_ms(INDEX + 1, TERM, STAMP_MS + 1, true), STAMP_MS + 1);
@@ -126,7 +129,8 @@ static void a_time_record_does_not_apply_to_a_snapshot_or_another_term(void **st
     assert_int_equal(resumed_ms(INDEX, TERM - 1, STAMP_MS, false), STAMP_MS);
 }
 
-static void a_time_record_covers_the_previous_term_only_up_to_the_known_entry(void **state)
+static void
+a_time_record_is_valid_for_the_prior_term_only_up_to_its_last_recorded_index(void **state)
 {
     struct vxc_time_record ahead = record;
 
@@ -143,15 +147,19 @@ static void a_time_record_covers_the_previous_term_only_up_to_the_known_entry(vo
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_stamp_follows_the_boot_clock_unless_it_is_stopped),
+        cmocka_unit_test(cluster_time_advances_with_the_boot_clock_unless_it_is_marked_as_stopped),
         cmocka_unit_test(within_one_boot_a_wall_clock_jump_adds_no_downtime),
         cmocka_unit_test(downtime_across_a_reboot_counts_only_with_a_trusted_wall_clock),
         cmocka_unit_test(unknown_boot_ids_are_not_equal),
         cmocka_unit_test(an_empty_time_record_adds_no_downtime),
-        cmocka_unit_test(a_time_record_applies_to_earlier_entries_and_the_nodes_own_term),
-        cmocka_unit_test(a_time_record_applies_to_later_entries_only_within_its_span),
-        cmocka_unit_test(a_time_record_does_not_apply_to_a_snapshot_or_another_term),
-        cmocka_unit_test(a_time_record_covers_the_previous_term_only_up_to_the_known_entry),
+        cmocka_unit_test(
+            downtime_counts_if_the_log_ends_by_the_recorded_entry_or_in_a_term_the_node_led),
+        cmocka_unit_test(
+            downtime_counts_only_if_the_last_entry_is_stamped_soon_after_the_time_record),
+        cmocka_unit_test(
+            no_downtime_is_added_if_the_log_ends_in_a_later_snapshot_or_an_unrecorded_term),
+        cmocka_unit_test(
+            a_time_record_is_valid_for_the_prior_term_only_up_to_its_last_recorded_index),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -371,7 +371,8 @@ static void is_not_ready(void *data, struct vxc_proposal *proposal, const struct
     }
 }
 
-static void a_deposed_primary_is_not_ready_when_it_fails_pending_writes(void **state)
+static void
+a_deposed_primary_already_reports_not_ready_in_the_callbacks_of_failed_writes(void **state)
 {
     enum { WRITES = 3 };
     struct write writes[WRITES];
@@ -485,7 +486,8 @@ static void crossed_pre_votes_do_not_split_the_vote(void **state)
     }
 }
 
-static void a_candidate_that_yielded_wins_if_its_rival_crashes(void **state)
+static void
+a_candidate_that_granted_its_rival_a_pre_vote_is_elected_if_the_rival_crashes(void **state)
 {
     struct cluster c;
 
@@ -517,8 +519,10 @@ int main(void)
         cmocka_unit_test(guard_g14_acknowledges_only_durable_entries),
         cmocka_unit_test(guard_g15_returns_to_the_pre_vote_after_a_lost_election),
         cmocka_unit_test(crossed_pre_votes_do_not_split_the_vote),
-        cmocka_unit_test(a_candidate_that_yielded_wins_if_its_rival_crashes),
-        cmocka_unit_test(a_deposed_primary_is_not_ready_when_it_fails_pending_writes),
+        cmocka_unit_test(
+            a_candidate_that_granted_its_rival_a_pre_vote_is_elected_if_the_rival_crashes),
+        cmocka_unit_test(
+            a_deposed_primary_already_reports_not_ready_in_the_callbacks_of_failed_writes),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -173,7 +173,7 @@ static void a_read_waits_until_a_majority_confirms_the_term(void **state)
     cluster_destroy(&c);
 }
 
-static void delayed_reads_share_a_round_that_an_urgent_read_starts_early(void **state)
+static void deferrable_reads_share_one_quorum_check_and_an_urgent_read_starts_it_early(void **state)
 {
     enum { SPACING_MS = 40, TURN_MS = 5 };
     struct cluster c;
@@ -242,7 +242,7 @@ static void lost_read_probes_are_resent(void **state)
 }
 
 /* Probes overtake entries, so they would starve a voter behind a slow link. */
-static void a_slow_voter_gets_a_bounded_number_of_probes(void **state)
+static void unanswered_read_probes_to_a_slow_voter_are_bounded(void **state)
 {
     enum { ROUNDS = 4 * VXC_READ_ROUNDS_MAX };
     struct cluster c;
@@ -488,10 +488,11 @@ int main(void)
         cmocka_unit_test(a_false_exit_report_on_one_follower_does_not_depose_the_primary),
         cmocka_unit_test(a_lagging_follower_catches_up_through_small_frames),
         cmocka_unit_test(a_read_waits_until_a_majority_confirms_the_term),
-        cmocka_unit_test(delayed_reads_share_a_round_that_an_urgent_read_starts_early),
+        cmocka_unit_test(
+            deferrable_reads_share_one_quorum_check_and_an_urgent_read_starts_it_early),
         cmocka_unit_test(a_partitioned_primary_rejects_reads),
         cmocka_unit_test(lost_read_probes_are_resent),
-        cmocka_unit_test(a_slow_voter_gets_a_bounded_number_of_probes),
+        cmocka_unit_test(unanswered_read_probes_to_a_slow_voter_are_bounded),
         cmocka_unit_test(a_node_joins_catches_up_and_votes),
         cmocka_unit_test(invalid_or_unsafe_membership_changes_are_rejected),
         cmocka_unit_test(leadership_is_transferred_to_the_requested_member),

@@ -231,7 +231,7 @@ static void write_to_limited_log_for(int count, bool writes_queue)
     }
 }
 
-static void a_disk_that_limits_the_throughput_hands_over(void **state)
+static void a_primary_hands_over_if_writes_queue_up_behind_its_log_disk(void **state)
 {
     (void)state;
     write_to_limited_log_for(3 * SECOND, false);
@@ -336,7 +336,7 @@ static void a_slow_link_causes_a_handover_even_if_an_entry_gets_through(void **s
     assert_int_equal(vxc_replica_recent_handover_reason(replica(first)), VXC_IMPAIRED_REPLICATION);
 }
 
-static void the_delay_of_an_entry_includes_its_wait_behind_another(void **state)
+static void the_measured_delay_of_an_entry_includes_its_wait_behind_earlier_entries(void **state)
 {
     struct vxc_stage_delay delay = {0};
 
@@ -429,7 +429,7 @@ static void the_primary_hands_over_only_if_most_clients_cannot_reach_it(void **s
     assert_int_equal(primary(&c), third);
 }
 
-static void stranded_clients_do_not_also_depose_the_next_primary(void **state)
+static void reports_of_clients_that_cannot_reach_the_primary_cause_only_one_handover(void **state)
 {
     (void)state;
     vxc_replica_set_client_counts(replica(second), 0, 10);
@@ -462,7 +462,7 @@ static void handovers_that_do_not_help_stranded_clients_back_off(void **state)
 
 /* ---- the write queue ---- */
 
-static void the_queue_limit_follows_the_throughput(void **state)
+static void the_write_queue_limit_scales_with_the_recent_throughput(void **state)
 {
     (void)state;
     for (int i = 0; i < SECOND; i++) { /* 10 MB/s */
@@ -502,7 +502,7 @@ static void delay_paced_commit(uint64_t id)
     assert_true(replica(id)->write_behind.paced);
 }
 
-static void a_paced_commit_is_not_reported_as_slow(void **state)
+static void a_deliberately_throttled_state_commit_is_not_reported_as_slow(void **state)
 {
     (void)state;
     delay_paced_commit(second);
@@ -510,7 +510,7 @@ static void a_paced_commit_is_not_reported_as_slow(void **state)
     assert_in_range(vxc_replica_build_health_report(replica(second)).commit_ms, 0, 100);
 }
 
-static void a_paced_commit_that_takes_too_long_is_reported(void **state)
+static void a_throttled_state_commit_is_reported_as_slow_if_it_takes_too_long(void **state)
 {
     (void)state;
     delay_paced_commit(second);
@@ -526,7 +526,7 @@ static void a_slow_commit_that_delays_no_write_is_no_impairment(void **state)
     assert_int_equal(replica(first)->fitness.impairment, VXC_UNIMPAIRED);
 }
 
-static void an_idle_member_keeps_reporting_its_last_commit(void **state)
+static void an_idle_member_keeps_reporting_the_duration_of_its_last_state_commit(void **state)
 {
     (void)state;
     delay_commit(second);
@@ -536,7 +536,7 @@ static void an_idle_member_keeps_reporting_its_last_commit(void **state)
     assert_in_range(vxc_replica_build_health_report(replica(second)).commit_ms, 2000, 3000);
 }
 
-static void a_small_commit_does_not_hide_a_slow_one(void **state)
+static void small_fast_commits_do_not_lower_the_reported_duration_of_a_slow_commit(void **state)
 {
     (void)state;
     delay_commit(second);
@@ -568,7 +568,7 @@ static void delay_apply(uint64_t id, int writes)
     }
 }
 
-static void an_engine_restart_does_not_wait_for_a_paused_entry(void **state)
+static void the_raft_engine_can_restart_while_an_entry_is_only_partly_applied(void **state)
 {
     (void)state;
     put(&c, first, "before", "v");
@@ -585,7 +585,7 @@ static void an_engine_restart_does_not_wait_for_a_paused_entry(void **state)
 }
 
 /* The followers' backlog is too short to impair them, and their own commits are fast. */
-static void a_slow_commit_does_not_hand_over_to_members_that_apply_slowly(void **state)
+static void a_primary_with_slow_commits_keeps_its_role_if_its_followers_apply_slowly(void **state)
 {
     (void)state;
     put(&c, first, "before", "v");
@@ -604,7 +604,7 @@ static void a_slow_commit_does_not_hand_over_to_members_that_apply_slowly(void *
     assert_int_equal(replica(third)->fitness.impairment, VXC_UNIMPAIRED);
 }
 
-static void an_apply_backlog_is_forgotten_after_a_fast_entry(void **state)
+static void the_reported_apply_delay_drops_once_an_entry_is_applied_quickly(void **state)
 {
     (void)state;
     put(&c, first, "before", "v");
@@ -627,31 +627,31 @@ int main(void)
         TEST(a_slowly_arriving_entry_prevents_an_election_and_is_sent_once),
         TEST(writes_continue_while_the_log_is_compacted),
         TEST(a_primary_with_a_slow_disk_hands_over),
-        TEST(a_disk_that_limits_the_throughput_hands_over),
+        TEST(a_primary_hands_over_if_writes_queue_up_behind_its_log_disk),
         TEST(a_slow_commit_that_delays_no_write_is_no_impairment),
-        TEST(an_idle_member_keeps_reporting_its_last_commit),
-        TEST(an_apply_backlog_is_forgotten_after_a_fast_entry),
-        TEST(a_paced_commit_is_not_reported_as_slow),
-        TEST(a_paced_commit_that_takes_too_long_is_reported),
-        TEST(a_small_commit_does_not_hide_a_slow_one),
-        TEST(an_engine_restart_does_not_wait_for_a_paused_entry),
-        TEST(a_slow_commit_does_not_hand_over_to_members_that_apply_slowly),
+        TEST(an_idle_member_keeps_reporting_the_duration_of_its_last_state_commit),
+        TEST(the_reported_apply_delay_drops_once_an_entry_is_applied_quickly),
+        TEST(a_deliberately_throttled_state_commit_is_not_reported_as_slow),
+        TEST(a_throttled_state_commit_is_reported_as_slow_if_it_takes_too_long),
+        TEST(small_fast_commits_do_not_lower_the_reported_duration_of_a_slow_commit),
+        TEST(the_raft_engine_can_restart_while_an_entry_is_only_partly_applied),
+        TEST(a_primary_with_slow_commits_keeps_its_role_if_its_followers_apply_slowly),
         TEST(a_hung_primary_hands_over_to_members_that_have_just_recovered),
         TEST(a_hung_primary_hands_over_to_members_of_an_older_release),
         TEST(equally_slow_disks_keep_their_primary),
         TEST(disks_so_slow_that_they_count_as_hung_keep_their_primary),
         TEST(a_slow_link_causes_a_handover_even_if_an_entry_gets_through),
         TEST(a_primary_with_a_slow_link_hands_over_to_just_recovered_members),
-        cmocka_unit_test(the_delay_of_an_entry_includes_its_wait_behind_another),
+        cmocka_unit_test(the_measured_delay_of_an_entry_includes_its_wait_behind_earlier_entries),
         TEST(a_full_primary_hands_over_only_if_a_quorum_has_space),
         TEST(a_primary_that_has_just_recovered_keeps_its_role),
         TEST(a_full_primary_rejects_writes_only_if_it_cannot_hand_over),
         TEST(a_transfer_avoids_a_member_with_an_apply_backlog),
         TEST(a_transfer_avoids_a_member_that_is_stopping),
         TEST(the_primary_hands_over_only_if_most_clients_cannot_reach_it),
-        TEST(stranded_clients_do_not_also_depose_the_next_primary),
+        TEST(reports_of_clients_that_cannot_reach_the_primary_cause_only_one_handover),
         TEST(handovers_that_do_not_help_stranded_clients_back_off),
-        TEST(the_queue_limit_follows_the_throughput),
+        TEST(the_write_queue_limit_scales_with_the_recent_throughput),
         TEST(a_slow_commit_pauses_only_heavy_writers),
     };
 

@@ -204,7 +204,7 @@ static void the_expiry_backlog_stays_bounded_under_sustained_load(void **state)
     drain_and_destroy(&c);
 }
 
-static void a_steady_load_in_bursts_needs_no_checkpoints(void **state)
+static void expiry_keeps_up_with_regular_write_bursts_without_extra_checkpoints(void **state)
 {
     enum { BURST = 3000, EVERY_TURNS = 20, BURST_TTL_MS = 50 };
     struct cluster c;
@@ -277,7 +277,7 @@ static void uncached_rows_are_removed_in_short_turns_and_small_batches(void **st
     drain_and_destroy(&c);
 }
 
-static void only_one_entry_in_flight_reads_expired_rows(void **state)
+static void with_slow_reads_only_one_in_flight_log_entry_scans_for_expired_rows(void **state)
 {
     struct cluster c;
     struct world *world = &c.worlds[start(&c, 1)];
@@ -303,11 +303,11 @@ int main(void)
         cmocka_unit_test(an_idle_cluster_removes_marked_rows_across_a_failover),
         cmocka_unit_test(a_write_waits_for_the_quota_that_expired_entries_free),
         cmocka_unit_test(the_expiry_backlog_stays_bounded_under_sustained_load),
-        cmocka_unit_test(a_steady_load_in_bursts_needs_no_checkpoints),
+        cmocka_unit_test(expiry_keeps_up_with_regular_write_bursts_without_extra_checkpoints),
         cmocka_unit_test(expired_rows_are_removed_while_a_commit_lacks_disk_space),
         cmocka_unit_test(a_new_primary_serves_reads_before_expired_rows_are_removed),
         cmocka_unit_test(uncached_rows_are_removed_in_short_turns_and_small_batches),
-        cmocka_unit_test(only_one_entry_in_flight_reads_expired_rows),
+        cmocka_unit_test(with_slow_reads_only_one_in_flight_log_entry_scans_for_expired_rows),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -88,7 +88,7 @@ static void a_replacement_can_be_promoted_before_the_failed_voter_is_removed(voi
     cluster_destroy(&c);
 }
 
-static void a_standby_is_dispensable_only_if_the_voters_tolerate_a_failure(void **state)
+static void a_standby_counts_as_redundant_only_with_three_or_more_voters_all_reachable(void **state)
 {
     struct cluster c;
     const struct vxc_replica *replica;
@@ -215,7 +215,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(three_of_five_voters_can_remove_the_two_failed_ones),
         cmocka_unit_test(a_replacement_can_be_promoted_before_the_failed_voter_is_removed),
-        cmocka_unit_test(a_standby_is_dispensable_only_if_the_voters_tolerate_a_failure),
+        cmocka_unit_test(
+            a_standby_counts_as_redundant_only_with_three_or_more_voters_all_reachable),
         cmocka_unit_test(a_promoted_member_votes_before_it_learns_of_its_promotion),
         cmocka_unit_test(a_removal_that_would_lose_the_quorum_is_rejected),
         cmocka_unit_test(guard_g11_rolls_back_only_the_truncated_change),

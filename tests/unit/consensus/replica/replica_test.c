@@ -395,7 +395,7 @@ static void a_full_store_accepts_removals_and_loses_no_acknowledged_write(void *
     world_destroy(&world);
 }
 
-static void commit_without_space_succeeds_after_its_rows_are_cleared(void **state)
+static void a_state_commit_that_lacks_space_succeeds_after_the_large_map_is_cleared(void **state)
 {
     static uint8_t value[3 * VXC_MIB];
     const struct vxc_command clear = {.op = VXC_OP_MAP_CLEAR, .name = text("m")};
@@ -603,7 +603,7 @@ static void log_growth_triggers_a_commit_even_if_few_rows_changed(void **state)
 }
 
 /* The state goes to the disk as it was when its commit began; much log may have come since. */
-static void log_written_during_a_commit_counts_for_the_next_sync(void **state)
+static void log_growth_during_a_state_commit_counts_toward_the_next_log_compaction(void **state)
 {
     struct world world;
     struct write write;
@@ -628,7 +628,7 @@ static void log_written_during_a_commit_counts_for_the_next_sync(void **state)
     world_destroy(&world);
 }
 
-static void apply_waits_for_the_commit_and_keeps_its_backlog_on_disk(void **state)
+static void apply_pauses_during_a_slow_state_commit_and_unapplied_entries_leave_memory(void **state)
 {
     enum { WRITES = 12 };
     static struct vxc_budget budget;
@@ -736,7 +736,7 @@ static void closing_a_large_session_does_not_stop_the_reading_of_requests(void *
     world_destroy(&world);
 }
 
-static void settle_commits_all_applied_entries_to_the_store(void **state)
+static void commit_and_wait_writes_all_applied_entries_to_lmdb(void **state)
 {
     struct world world;
     struct write write;
@@ -940,7 +940,7 @@ static void acknowledged_writes_survive_seeded_rounds_of_crashes(void **state)
     crash_rounds(&(struct world_options){.seed = test_seed(20261123)}, rounds_or(ROUNDS));
 }
 
-static void acknowledged_writes_survive_crashes_in_the_reference_mode(void **state)
+static void acknowledged_writes_survive_crashes_with_one_lmdb_commit_per_command(void **state)
 {
     (void)state;
     crash_rounds(
@@ -981,7 +981,7 @@ static void live_history(struct world *world, uint64_t seed, int bursts)
     }
 }
 
-static void both_apply_modes_give_the_same_digest(void **state)
+static void batched_and_per_command_lmdb_commits_give_the_same_digest(void **state)
 {
     (void)state;
     const uint64_t first_seed = test_seed(1);
@@ -1126,7 +1126,7 @@ static void an_older_state_catches_up_by_replaying_the_log(void **state)
 }
 
 /* The replay takes several turns, and the node wants no trailing log, as on a nearly full disk. */
-static void the_trailing_log_stays_until_an_older_state_has_caught_up(void **state)
+static void the_log_is_not_compacted_until_an_older_state_file_has_replayed_it(void **state)
 {
     enum { VALUE = 500 * 1000, COUNT = 40 };
     static uint8_t value[VALUE];
@@ -1268,27 +1268,28 @@ int main(void)
         cmocka_unit_test(a_removal_succeeds_after_a_large_write_failed_for_lack_of_space),
         cmocka_unit_test(log_without_space_at_the_start_delays_readiness),
         cmocka_unit_test(a_full_store_accepts_removals_and_loses_no_acknowledged_write),
-        cmocka_unit_test(commit_without_space_succeeds_after_its_rows_are_cleared),
+        cmocka_unit_test(a_state_commit_that_lacks_space_succeeds_after_the_large_map_is_cleared),
         cmocka_unit_test(an_idle_primary_expires_entries_on_time),
         cmocka_unit_test(cluster_time_continues_from_the_last_stamp_after_a_reboot),
         cmocka_unit_test(an_idle_replica_commits_its_state_after_the_idle_interval),
         cmocka_unit_test(the_commit_interval_grows_with_the_changed_pages),
         cmocka_unit_test(a_write_burst_triggers_a_commit_by_size_before_the_interval),
         cmocka_unit_test(log_growth_triggers_a_commit_even_if_few_rows_changed),
-        cmocka_unit_test(log_written_during_a_commit_counts_for_the_next_sync),
-        cmocka_unit_test(apply_waits_for_the_commit_and_keeps_its_backlog_on_disk),
+        cmocka_unit_test(log_growth_during_a_state_commit_counts_toward_the_next_log_compaction),
+        cmocka_unit_test(
+            apply_pauses_during_a_slow_state_commit_and_unapplied_entries_leave_memory),
         cmocka_unit_test(the_retry_of_an_applied_write_is_not_refused_for_space),
         cmocka_unit_test(closing_a_large_session_does_not_stop_the_reading_of_requests),
-        cmocka_unit_test(settle_commits_all_applied_entries_to_the_store),
+        cmocka_unit_test(commit_and_wait_writes_all_applied_entries_to_lmdb),
         cmocka_unit_test(clean_stop_leaves_nothing_to_replay),
         cmocka_unit_test(the_log_is_compacted_up_to_the_synced_state_and_restarts_work),
         cmocka_unit_test(acknowledged_writes_survive_seeded_rounds_of_crashes),
-        cmocka_unit_test(acknowledged_writes_survive_crashes_in_the_reference_mode),
-        cmocka_unit_test(both_apply_modes_give_the_same_digest),
+        cmocka_unit_test(acknowledged_writes_survive_crashes_with_one_lmdb_commit_per_command),
+        cmocka_unit_test(batched_and_per_command_lmdb_commits_give_the_same_digest),
         cmocka_unit_test(a_crash_within_an_entry_resumes_after_the_last_applied_command),
         cmocka_unit_test(start_fails_if_the_log_ends_before_the_state),
         cmocka_unit_test(an_older_state_catches_up_by_replaying_the_log),
-        cmocka_unit_test(the_trailing_log_stays_until_an_older_state_has_caught_up),
+        cmocka_unit_test(the_log_is_not_compacted_until_an_older_state_file_has_replayed_it),
         cmocka_unit_test(log_replay_makes_no_intermediate_commit),
         cmocka_unit_test(start_fails_if_the_log_is_missing),
         cmocka_unit_test(start_fails_if_a_vote_exists_without_log_and_state),

@@ -100,19 +100,19 @@ static void check(enum cause why)
     cluster_destroy(&c);
 }
 
-static void a_follower_with_a_full_log_gets_single_entries(void **state)
+static void the_backlog_is_not_resent_to_a_follower_whose_log_is_full(void **state)
 {
     (void)state;
     check(LOG_FULL);
 }
 
-static void a_follower_with_only_its_reserve_gets_single_entries(void **state)
+static void the_backlog_is_not_resent_to_a_follower_without_free_disk_space(void **state)
 {
     (void)state;
     check(RESERVE_ONLY);
 }
 
-static void a_follower_without_memory_gets_single_entries(void **state)
+static void the_backlog_is_not_resent_to_a_follower_that_is_low_on_memory(void **state)
 {
     (void)state;
     check(LOW_MEMORY);
@@ -121,9 +121,9 @@ static void a_follower_without_memory_gets_single_entries(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_follower_with_a_full_log_gets_single_entries),
-        cmocka_unit_test(a_follower_with_only_its_reserve_gets_single_entries),
-        cmocka_unit_test(a_follower_without_memory_gets_single_entries),
+        cmocka_unit_test(the_backlog_is_not_resent_to_a_follower_whose_log_is_full),
+        cmocka_unit_test(the_backlog_is_not_resent_to_a_follower_without_free_disk_space),
+        cmocka_unit_test(the_backlog_is_not_resent_to_a_follower_that_is_low_on_memory),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -156,7 +156,7 @@ static void stop_and_reboot(struct cluster *c)
     start_node(c, 1);
 }
 
-static void repeated_transfers_lose_only_their_own_duration(void **state)
+static void repeated_leadership_transfers_delay_expiry_only_by_their_own_duration(void **state)
 {
     struct run r;
 
@@ -186,7 +186,8 @@ static void a_reboot_of_all_nodes_loses_at_most_one_tick_of_cluster_time(void **
     expires_within(&r, VXC_TICK_MS_MAX + SLACK_MS, reboot_and_restart_all, 7900, 1);
 }
 
-static void time_advances_on_a_node_that_reboots_between_all_ticks(void **state)
+static void
+a_key_still_expires_on_a_node_that_reboots_more_often_than_the_tick_interval(void **state)
 {
     struct run r;
 
@@ -319,7 +320,8 @@ static void followers_killed_while_writing_the_time_record_count_the_downtime(vo
     }
 }
 
-static void a_time_record_one_term_ahead_of_the_log_still_counts_downtime(void **state)
+static void
+downtime_counts_if_a_crash_leaves_the_time_record_one_term_ahead_of_the_log(void **state)
 {
     struct run r;
 
@@ -376,7 +378,8 @@ static void downtime_accumulates_across_restarts_without_a_quorum(void **state)
 
 /* The primary's clock stands still for an hour, as in a paused virtual machine. Its next entry has
  * nearly the stamp of the one before, to which the followers' records refer. */
-static void an_earlier_time_record_does_not_expire_a_late_entry_early(void **state)
+static void
+a_key_written_after_a_primary_clock_pause_does_not_expire_early_after_a_restart(void **state)
 {
     struct vxc_slice value;
     struct write write;
@@ -444,7 +447,7 @@ static void a_time_record_of_an_earlier_term_adds_no_downtime(void **state)
 }
 
 /* A power failure can bring back the record before the latest, for which the delays add up. */
-static void an_entry_waits_if_it_is_late_relative_to_the_previous_time_record(void **state)
+static void a_follower_saves_its_time_record_before_an_append_once_entry_delays_add_up(void **state)
 {
     struct run r;
 
@@ -567,7 +570,7 @@ static void the_first_read_after_a_suspend_waits_for_expiry(void **state)
     }
 }
 
-static void only_busy_followers_write_the_time_record(void **state)
+static void the_time_record_is_not_rewritten_by_the_primary_or_by_idle_followers(void **state)
 {
     enum { LOAD_MS = 3000 };
     struct cluster c;
@@ -640,7 +643,8 @@ static void pass_ticks(struct cluster *c, uint64_t count)
     turns(c, VXC_TICK_MS_MAX / 2 / TURN_MS);
 }
 
-static void a_tick_writes_one_log_unit_alone_and_two_in_a_cluster(void **state)
+static void
+a_clock_tick_entry_costs_one_log_flush_on_a_single_node_and_two_in_a_cluster(void **state)
 {
     enum { TICKS = VXC_CHECKPOINT_MS / VXC_TICK_MS_MAX + 1 };
 
@@ -669,7 +673,7 @@ static void a_tick_writes_one_log_unit_alone_and_two_in_a_cluster(void **state)
     }
 }
 
-static void a_snapshot_gets_the_time_of_the_last_tick(void **state)
+static void a_commit_requested_for_a_snapshot_stores_the_cluster_time_of_the_last_tick(void **state)
 {
     struct vxc_replica_status status;
     struct world *world;
@@ -711,29 +715,35 @@ static void ticks_pause_on_a_nearly_full_log_but_entries_still_expire(void **sta
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(repeated_transfers_lose_only_their_own_duration),
+        cmocka_unit_test(repeated_leadership_transfers_delay_expiry_only_by_their_own_duration),
         cmocka_unit_test(cluster_time_includes_the_election_after_a_primary_crash),
         cmocka_unit_test(a_reboot_of_all_nodes_loses_at_most_one_tick_of_cluster_time),
-        cmocka_unit_test(time_advances_on_a_node_that_reboots_between_all_ticks),
+        cmocka_unit_test(
+            a_key_still_expires_on_a_node_that_reboots_more_often_than_the_tick_interval),
         cmocka_unit_test(clean_reboots_of_a_single_node_lose_no_cluster_time),
         cmocka_unit_test(cluster_time_includes_periods_without_a_quorum),
         cmocka_unit_test(cluster_time_includes_downtime_without_a_reboot),
         cmocka_unit_test(followers_that_were_killed_under_load_count_the_downtime),
         cmocka_unit_test(followers_killed_while_writing_the_time_record_count_the_downtime),
-        cmocka_unit_test(a_time_record_one_term_ahead_of_the_log_still_counts_downtime),
+        cmocka_unit_test(
+            downtime_counts_if_a_crash_leaves_the_time_record_one_term_ahead_of_the_log),
         cmocka_unit_test(a_slow_time_record_write_delays_the_entry_but_not_the_event_loop),
         cmocka_unit_test(downtime_accumulates_across_restarts_without_a_quorum),
-        cmocka_unit_test(an_earlier_time_record_does_not_expire_a_late_entry_early),
+        cmocka_unit_test(
+            a_key_written_after_a_primary_clock_pause_does_not_expire_early_after_a_restart),
         cmocka_unit_test(a_time_record_of_an_earlier_term_adds_no_downtime),
-        cmocka_unit_test(an_entry_waits_if_it_is_late_relative_to_the_previous_time_record),
+        cmocka_unit_test(
+            a_follower_saves_its_time_record_before_an_append_once_entry_delays_add_up),
         cmocka_unit_test(downtime_across_a_reboot_counts_only_with_a_trusted_wall_clock),
         cmocka_unit_test(a_wall_clock_that_is_set_while_the_node_runs_has_no_effect),
         cmocka_unit_test(a_primary_is_ready_only_after_all_overdue_entries_have_expired),
         cmocka_unit_test(the_first_read_after_a_suspend_waits_for_expiry),
-        cmocka_unit_test(only_busy_followers_write_the_time_record),
+        cmocka_unit_test(the_time_record_is_not_rewritten_by_the_primary_or_by_idle_followers),
         cmocka_unit_test(ticks_are_written_only_while_a_deadline_is_pending),
-        cmocka_unit_test(a_tick_writes_one_log_unit_alone_and_two_in_a_cluster),
-        cmocka_unit_test(a_snapshot_gets_the_time_of_the_last_tick),
+        cmocka_unit_test(
+            a_clock_tick_entry_costs_one_log_flush_on_a_single_node_and_two_in_a_cluster),
+        cmocka_unit_test(
+            a_commit_requested_for_a_snapshot_stores_the_cluster_time_of_the_last_tick),
         cmocka_unit_test(ticks_pause_on_a_nearly_full_log_but_entries_still_expire),
     };
 

@@ -146,7 +146,7 @@ static void succeeds_after_a_delay(int rv, uint64_t id)
     assert_int_equal(voters(), 4);
 }
 
-static void a_switchover_waits_for_a_delayed_response(void **state)
+static void a_switchover_waits_for_a_delayed_probe_response_from_a_target_member(void **state)
 {
     struct vxc_switchover_step step;
 
@@ -155,14 +155,14 @@ static void a_switchover_waits_for_a_delayed_response(void **state)
     succeeds_after_a_delay(vxc_replica_switchover(leader(), "b", proposal(), &step, NULL), 6);
 }
 
-static void a_promotion_waits_for_a_delayed_response(void **state)
+static void a_promotion_waits_for_a_delayed_probe_response_from_the_standby(void **state)
 {
     (void)state;
     create("aaa", "b");
     succeeds_after_a_delay(vxc_replica_promote(leader(), 4, proposal(), NULL), 4);
 }
 
-static void the_wait_for_a_delayed_response_is_limited(void **state)
+static void a_switchover_fails_after_a_timeout_if_a_target_member_answers_no_probe(void **state)
 {
     struct vxc_switchover_step step;
 
@@ -201,7 +201,7 @@ static void a_failed_voter_is_removed_without_waiting_for_it(void **state)
     wait_for(&c, &write, 0);
 }
 
-static void a_waiting_change_has_no_effect_if_the_primary_stops(void **state)
+static void a_removal_that_awaits_liveness_probes_has_no_effect_if_the_primary_stops(void **state)
 {
     (void)state;
     create("aaa", "");
@@ -260,13 +260,17 @@ int main(void)
         cmocka_unit_test_teardown(a_live_voter_is_not_demoted_just_after_another_has_failed,
                                   destroy),
         cmocka_unit_test_teardown(a_switchover_needs_a_response_from_the_whole_site, destroy),
-        cmocka_unit_test_teardown(a_switchover_waits_for_a_delayed_response, destroy),
-        cmocka_unit_test_teardown(a_promotion_waits_for_a_delayed_response, destroy),
-        cmocka_unit_test_teardown(the_wait_for_a_delayed_response_is_limited, destroy),
+        cmocka_unit_test_teardown(
+            a_switchover_waits_for_a_delayed_probe_response_from_a_target_member, destroy),
+        cmocka_unit_test_teardown(a_promotion_waits_for_a_delayed_probe_response_from_the_standby,
+                                  destroy),
+        cmocka_unit_test_teardown(
+            a_switchover_fails_after_a_timeout_if_a_target_member_answers_no_probe, destroy),
         cmocka_unit_test_teardown(a_response_to_an_earlier_probe_does_not_prove_a_voter_alive,
                                   destroy),
         cmocka_unit_test_teardown(a_failed_voter_is_removed_without_waiting_for_it, destroy),
-        cmocka_unit_test_teardown(a_waiting_change_has_no_effect_if_the_primary_stops, destroy),
+        cmocka_unit_test_teardown(
+            a_removal_that_awaits_liveness_probes_has_no_effect_if_the_primary_stops, destroy),
         cmocka_unit_test_teardown(a_vacancy_survives_a_restart_of_the_cluster, destroy),
         cmocka_unit_test_teardown(a_demotion_survives_a_restart_and_never_leaves_one_voter,
                                   destroy),

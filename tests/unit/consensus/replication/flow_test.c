@@ -52,7 +52,7 @@ static void a_single_message_may_exceed_the_window(void **state)
     assert_true(vxc_flow_can_send(&flow, TERM));
 }
 
-static void resent_entries_count_until_all_earlier_sends_are_acknowledged(void **state)
+static void resent_entries_occupy_the_window_until_all_earlier_sends_are_acknowledged(void **state)
 {
     struct vxc_flow_control flow;
 
@@ -83,7 +83,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_window_closes_at_its_limit_and_reopens_on_acknowledgments),
         cmocka_unit_test(a_single_message_may_exceed_the_window),
-        cmocka_unit_test(resent_entries_count_until_all_earlier_sends_are_acknowledged),
+        cmocka_unit_test(resent_entries_occupy_the_window_until_all_earlier_sends_are_acknowledged),
         cmocka_unit_test(a_new_term_resets_the_window),
     };
 

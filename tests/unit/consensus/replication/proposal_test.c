@@ -83,7 +83,7 @@ static void proposals_are_looked_up_by_index_term_and_position(void **state)
     vxc_proposals_deinit(&proposals);
 }
 
-static void entry_without_commands_is_a_tick(void **state)
+static void an_entry_without_commands_carries_only_its_timestamp(void **state)
 {
     struct vxc_proposals proposals;
     struct vxc_entry_head head;
@@ -258,7 +258,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(proposals_are_looked_up_by_index_term_and_position),
-        cmocka_unit_test(entry_without_commands_is_a_tick),
+        cmocka_unit_test(an_entry_without_commands_carries_only_its_timestamp),
         cmocka_unit_test(step_down_fails_submitted_as_unknown_and_unsent_as_not_primary),
         cmocka_unit_test(entry_closes_at_its_target_size),
         cmocka_unit_test(an_oversized_command_gets_its_own_entry),

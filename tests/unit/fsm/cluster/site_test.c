@@ -25,7 +25,7 @@ static int fail_over(struct harness *h, uint64_t epoch)
     return code;
 }
 
-static void a_site_lasts_until_its_member_is_removed(void **state)
+static void a_members_site_is_stored_until_the_member_is_removed(void **state)
 {
     struct harness *h = *state;
 
@@ -41,7 +41,7 @@ static void a_site_lasts_until_its_member_is_removed(void **state)
     assert_int_equal(count_rows(h, VXC_DB_CLUSTER, "t"), 0);
 }
 
-static void the_number_of_sites_is_limited_like_that_of_members(void **state)
+static void site_assignments_are_limited_to_the_maximum_number_of_members(void **state)
 {
     for (int64_t id = 1; id <= VXC_MEMBERS_MAX; id++) {
         assert_true(set_site(*state, id, "a")->found);
@@ -130,8 +130,8 @@ static void an_older_format_has_no_sites(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(a_site_lasts_until_its_member_is_removed),
-        TEST(the_number_of_sites_is_limited_like_that_of_members),
+        TEST(a_members_site_is_stored_until_the_member_is_removed),
+        TEST(site_assignments_are_limited_to_the_maximum_number_of_members),
         TEST(a_failover_expires_all_sessions_without_granting_their_locks),
         TEST(a_failover_is_recorded_once_per_epoch),
         TEST(fencing_tokens_jump_once_per_epoch_including_skipped_epochs),

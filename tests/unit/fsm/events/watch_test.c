@@ -244,7 +244,7 @@ static void replay_begins_where_the_watch_was_added(void **state)
     assert_slice_is(h->events[0].value, "after");
 }
 
-static void state_events_are_replayed_after_a_restart(void **state)
+static void node_and_registration_events_are_replayed_after_a_restart(void **state)
 {
     struct harness *h = *state;
     uint64_t session = open_session(h, "c");
@@ -325,7 +325,7 @@ static void stored_events_are_bounded_and_older_replays_get_a_resync(void **stat
 
 /* ---- the ring ---- */
 
-static void the_ring_is_bounded_by_bytes(void **state)
+static void the_event_history_drops_its_oldest_events_at_its_byte_limit(void **state)
 {
     static uint8_t value[VXC_MIB];
     struct vxc_event_ring ring;
@@ -412,7 +412,7 @@ static void old_events_expire_without_a_resync_for_idle_watchers(void **state)
     assert_int_equal(vxc_history_bytes(h->f.fsm), 0);
 }
 
-static void events_expire_only_after_a_period_under_one_primary(void **state)
+static void event_history_expires_only_after_a_full_retention_period_in_one_term(void **state)
 {
     static const uint64_t terms[] = {1, 0, 0, 1, 2};
     struct harness *h = *state;
@@ -466,15 +466,15 @@ int main(void)
         test(list_shows_own_or_all_watches),
         test(replay_delivers_missed_events_in_order),
         test(replay_begins_where_the_watch_was_added),
-        test(state_events_are_replayed_after_a_restart),
+        test(node_and_registration_events_are_replayed_after_a_restart),
         test(data_events_lost_in_a_restart_cause_a_resync),
         test(a_lock_grant_event_lost_in_a_restart_causes_a_resync),
         test(stored_events_are_bounded_and_older_replays_get_a_resync),
         test(an_event_larger_than_the_history_is_delivered_but_not_replayed),
         test(old_events_expire_without_a_resync_for_idle_watchers),
-        test(events_expire_only_after_a_period_under_one_primary),
+        test(event_history_expires_only_after_a_full_retention_period_in_one_term),
         test(an_expired_lock_grant_event_causes_a_resync),
-        cmocka_unit_test(the_ring_is_bounded_by_bytes),
+        cmocka_unit_test(the_event_history_drops_its_oldest_events_at_its_byte_limit),
     };
 
     return fixture_run_in_all_formats(tests);

@@ -48,7 +48,7 @@ static int setup_format_5(void **state)
     return rv;
 }
 
-static void reaping_is_limited_per_entry_and_holds_back_cluster_time(void **state)
+static void a_log_entry_expires_limited_rows_and_cluster_time_waits_for_the_rest(void **state)
 {
     struct fixture *f = *state;
     unsigned count = VXC_REAP_ROWS_PER_ENTRY + 10;
@@ -115,8 +115,9 @@ int main(void)
 #define T(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
     const struct CMUnitTest tests[] = {
         T(the_next_deadline_is_known_also_after_a_restart),
-        cmocka_unit_test_setup_teardown(reaping_is_limited_per_entry_and_holds_back_cluster_time,
-                                        setup_format_5, fixture_teardown),
+        cmocka_unit_test_setup_teardown(
+            a_log_entry_expires_limited_rows_and_cluster_time_waits_for_the_rest, setup_format_5,
+            fixture_teardown),
         T(cluster_time_never_decreases),
         T(expiry_frees_quota_and_notifies_watchers),
     };

@@ -98,7 +98,7 @@ static struct vxc_command scan_of(const char *map)
     return (struct vxc_command){.op = VXC_OP_MAP_SCAN, .name = text(map), .a = VXC_SCAN_KEYS};
 }
 
-static void a_scan_page_skips_limited_expired_rows_after_its_first_live_row(void **state)
+static void a_long_run_of_expired_rows_ends_a_scan_page_only_if_the_page_is_not_empty(void **state)
 {
     struct harness *h = *state;
     struct vxc_command scan = scan_of("m");
@@ -200,7 +200,7 @@ static void a_watched_entry_stays_visible_until_its_expiry_event_is_sent(void **
     assert_int_equal(count_rows(h, VXC_DB_CLUSTER, "x"), 0);
 }
 
-static void a_clear_counts_only_entries_whose_expiry_event_was_not_sent(void **state)
+static void map_clear_counts_an_expired_entry_as_removed_only_if_its_event_is_unsent(void **state)
 {
     enum { SENT = 2 * VXC_REAP_ROWS_PER_ENTRY };
     struct harness *h = *state;
@@ -269,7 +269,8 @@ static void an_expiry_backlog_does_not_delay_other_tenants_and_maps(void **state
     assert_int_equal(backlog(h), 202 - 10);
 }
 
-static void only_operations_that_need_the_expired_row_count_wait_for_it(void **state)
+static void
+map_size_and_clear_wait_for_expired_rows_to_be_counted_but_get_and_put_do_not(void **state)
 {
     enum { WORK = 100, ROWS = 1000 };
     struct harness *h = *state;
@@ -294,7 +295,8 @@ static void only_operations_that_need_the_expired_row_count_wait_for_it(void **s
     assert_int_equal(h->f.result.number, 1);
 }
 
-static void counting_expired_rows_beyond_the_memory_limit_continues_on_demand(void **state)
+static void
+counting_expired_rows_stops_at_its_memory_limit_until_a_query_needs_the_count(void **state)
 {
     enum { MAPS = VXC_EXPIRY_COUNT_BYTES_MAX / 160 };
     struct harness *h = *state;
@@ -313,7 +315,8 @@ static void counting_expired_rows_beyond_the_memory_limit_continues_on_demand(vo
     assert_int_equal(backlog(h), MAPS);
 }
 
-static void the_migration_keeps_deadlines_and_lock_timeouts_skip_the_backlog(void **state)
+static void
+after_a_format_upgrade_ttls_still_apply_and_expired_rows_delay_no_lock_timeout(void **state)
 {
     (void)state;
     for (unsigned format = VXC_FORMAT_LISTS; format < VXC_FORMAT_EXPIRY; format++) {
@@ -358,17 +361,18 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(expired_entries_are_invisible_even_after_a_restart),
         T(each_log_entry_or_command_removes_a_limited_number_of_expired_rows),
-        T(a_scan_page_skips_limited_expired_rows_after_its_first_live_row),
+        T(a_long_run_of_expired_rows_ends_a_scan_page_only_if_the_page_is_not_empty),
         T(a_scan_skips_expired_rows_in_steps_and_sees_concurrent_writes),
         T(abandoned_scans_do_not_block_others),
         T(an_expiry_event_is_sent_once_and_before_the_next_write),
         T(a_watched_entry_stays_visible_until_its_expiry_event_is_sent),
-        T(a_clear_counts_only_entries_whose_expiry_event_was_not_sent),
+        T(map_clear_counts_an_expired_entry_as_removed_only_if_its_event_is_unsent),
         T(expired_entries_do_not_count_against_the_namespace_limit),
         T(an_expiry_backlog_does_not_delay_other_tenants_and_maps),
-        T(only_operations_that_need_the_expired_row_count_wait_for_it),
-        T(counting_expired_rows_beyond_the_memory_limit_continues_on_demand),
-        cmocka_unit_test(the_migration_keeps_deadlines_and_lock_timeouts_skip_the_backlog),
+        T(map_size_and_clear_wait_for_expired_rows_to_be_counted_but_get_and_put_do_not),
+        T(counting_expired_rows_stops_at_its_memory_limit_until_a_query_needs_the_count),
+        cmocka_unit_test(
+            after_a_format_upgrade_ttls_still_apply_and_expired_rows_delay_no_lock_timeout),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -110,7 +110,7 @@ static void unwatched_keys_expire_without_an_event_or_a_backlog(void **state)
     assert_int_equal(h->event_count, 1);
 }
 
-static void only_reads_of_overdue_entries_are_flagged_as_late(void **state)
+static void a_query_is_late_only_if_it_covers_a_due_entry_that_awaits_its_expiry_event(void **state)
 {
     struct harness *h = *state;
     const struct vxc_command late = fixture_command(VXC_OP_MAP_GET, "busy", "09999", NULL);
@@ -159,7 +159,7 @@ int main(void)
         test(a_watched_map_expires_ahead_of_the_backlog_of_another_map),
         test(a_new_watch_does_not_revive_an_expired_entry),
         test(unwatched_keys_expire_without_an_event_or_a_backlog),
-        test(only_reads_of_overdue_entries_are_flagged_as_late),
+        test(a_query_is_late_only_if_it_covers_a_due_entry_that_awaits_its_expiry_event),
         test(a_write_first_sends_the_overdue_expiry_event_of_its_key),
         test(the_size_of_a_small_map_does_not_wait_for_the_expired_row_count),
     };

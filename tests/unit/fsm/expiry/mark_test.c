@@ -390,7 +390,7 @@ static void a_marked_node_does_not_prevent_the_ephemeral_cleanup(void **state)
     assert_false(ask(h, VXC_OP_MAP_LIST, NULL, NULL)->found);
 }
 
-static void marked_events_are_not_replayed_to_a_later_watch(void **state)
+static void stored_events_of_a_removed_watch_are_not_replayed_to_a_later_watch(void **state)
 {
     struct harness *h = *state;
     const uint64_t session = open_session(h, "c");
@@ -448,7 +448,8 @@ static void resync(struct harness *h, uint64_t session, uint32_t count)
     vxc_buffer_free(&list);
 }
 
-static void a_resync_of_a_full_address_is_checked_against_its_final_size(void **state)
+static void
+replacing_the_registrations_of_a_nearly_full_address_stays_within_its_limit(void **state)
 {
     struct harness *h = *state;
 
@@ -513,8 +514,8 @@ int main(void)
         test(a_waiter_behind_a_marked_holder_gets_the_lock_instead_of_a_timeout),
         test(many_marked_waiters_delay_a_grant_but_keep_the_order),
         test(a_node_can_rejoin_before_its_old_rows_are_removed),
-        test(marked_events_are_not_replayed_to_a_later_watch),
-        test(a_resync_of_a_full_address_is_checked_against_its_final_size),
+        test(stored_events_of_a_removed_watch_are_not_replayed_to_a_later_watch),
+        test(replacing_the_registrations_of_a_nearly_full_address_stays_within_its_limit),
         test(marked_registrations_do_not_count_against_the_address_limit),
         test(the_node_list_of_a_join_omits_marked_nodes),
         test(a_lock_with_only_marked_waiters_is_free),

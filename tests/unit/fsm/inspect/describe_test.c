@@ -110,7 +110,7 @@ static void pages_of_a_dump_add_up_to_the_whole(void **state)
     json_decref(pieces);
 }
 
-static void rows_of_cleared_generations_are_not_shown(void **state)
+static void a_dump_omits_the_entries_of_a_cleared_map(void **state)
 {
     struct fixture *f = *state;
     struct vxc_command clear = fixture_command(VXC_OP_MAP_CLEAR, "m\n", NULL, NULL);
@@ -200,7 +200,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(a_dump_shows_every_kind_of_row),
         T(pages_of_a_dump_add_up_to_the_whole),
-        T(rows_of_cleared_generations_are_not_shown),
+        T(a_dump_omits_the_entries_of_a_cleared_map),
         T(a_command_is_described_as_one_line_of_json),
         T(a_member_command_is_described_with_named_fields),
         T(a_state_sync_shows_its_operations),

@@ -73,7 +73,7 @@ static bool exists(struct harness *h, uint64_t namespace_id, const char *name)
     return found;
 }
 
-static void names_and_prefixes_select_objects_of_each_kind(void **state)
+static void cleanup_destroys_objects_of_any_kind_that_match_a_name_or_prefix_pattern(void **state)
 {
     struct harness *h = *state;
     char long_name[600] = "run.";
@@ -273,7 +273,7 @@ static void ephemeral_patterns_are_ignored_before_format_5(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(names_and_prefixes_select_objects_of_each_kind),
+        TEST(cleanup_destroys_objects_of_any_kind_that_match_a_name_or_prefix_pattern),
         TEST(only_the_first_node_to_join_destroys_ephemeral_objects),
         TEST(the_state_records_whether_the_last_node_expired),
         TEST(watchers_get_a_destroy_event_for_each_ephemeral_object),

@@ -57,7 +57,7 @@ static void a_token_is_valid_for_one_grant_of_one_lock(void **state)
     assert_held(h, "l", token + 1, true);
 }
 
-static void a_free_lock_is_not_held_with_token_zero(void **state)
+static void comparing_a_free_lock_with_fencing_token_zero_fails(void **state)
 {
     struct harness *h = *state;
 
@@ -80,7 +80,7 @@ static void a_retried_fenced_write_gets_its_result_after_the_lock_is_lost(void *
     assert_int_equal(count(h), 1);
 }
 
-static void the_codec_rejects_a_fence_that_would_be_ignored(void **state)
+static void the_codec_rejects_a_fence_inside_a_transaction_or_with_token_zero(void **state)
 {
     const struct vxc_command add = fenced_add("", 1);
     struct vxc_buffer list = {0}, bytes = {0};
@@ -119,9 +119,9 @@ int main(void)
 #define test(name) cmocka_unit_test_setup_teardown(name, harness_setup, harness_teardown)
     const struct CMUnitTest tests[] = {
         test(a_token_is_valid_for_one_grant_of_one_lock),
-        test(a_free_lock_is_not_held_with_token_zero),
+        test(comparing_a_free_lock_with_fencing_token_zero_fails),
         test(a_retried_fenced_write_gets_its_result_after_the_lock_is_lost),
-        cmocka_unit_test(the_codec_rejects_a_fence_that_would_be_ignored),
+        cmocka_unit_test(the_codec_rejects_a_fence_inside_a_transaction_or_with_token_zero),
         cmocka_unit_test_setup_teardown(an_older_format_rejects_lock_compares_and_fenced_writes,
                                         setup_older_format, harness_teardown),
     };

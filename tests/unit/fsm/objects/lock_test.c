@@ -84,7 +84,8 @@ static const struct vxc_result *acquire_at(struct harness *h, uint64_t session, 
                                        .a = wait_ms});
 }
 
-static void an_acquire_retried_below_the_sequence_floor_uses_the_lock_state(void **state)
+static void
+an_acquire_retried_below_the_floor_succeeds_only_if_still_granted_or_queued(void **state)
 {
     enum { RELEASED = 1, GRANTED, QUEUED, TIMED_OUT, CANCELED, LAST };
     struct harness *h = *state;
@@ -113,7 +114,8 @@ static void an_acquire_retried_below_the_sequence_floor_uses_the_lock_state(void
     assert_false(info(h, "l")->found);
 }
 
-static void an_expiry_that_spares_a_lock_holder_removes_only_its_registrations(void **state)
+static void
+withdraw_if_holder_removes_a_lock_holders_registrations_but_keeps_its_session(void **state)
 {
     struct harness *h = *state;
     const uint64_t session = open_session(h, "c");
@@ -880,8 +882,8 @@ int main(void)
         test(lock_names_may_be_any_bytes_up_to_64_kib),
         test(watchers_get_lock_and_unlock_events),
         test(a_session_holds_a_bounded_number_of_locks),
-        test(an_acquire_retried_below_the_sequence_floor_uses_the_lock_state),
-        test(an_expiry_that_spares_a_lock_holder_removes_only_its_registrations),
+        test(an_acquire_retried_below_the_floor_succeeds_only_if_still_granted_or_queued),
+        test(withdraw_if_holder_removes_a_lock_holders_registrations_but_keeps_its_session),
         test(the_number_of_waiters_per_lock_is_limited),
         cmocka_unit_test(locks_agree_with_a_naive_model),
     };

@@ -197,7 +197,7 @@ static void the_quota_rejects_only_writes_that_grow_the_state(void **state)
     assert_true(fixture_run(f, &remove)->found);
 }
 
-static void format_2_has_the_larger_quota(void **state)
+static void the_storage_quota_rises_from_the_default_to_the_maximum_in_state_format_2(void **state)
 {
     struct fixture *f = *state;
 
@@ -398,7 +398,7 @@ int main(void)
         T(a_negative_ttl_is_refused),
         T(clear_empties_in_one_step_and_forgets_ttls),
         T(destroy_frees_name_and_quota),
-        T(format_2_has_the_larger_quota),
+        T(the_storage_quota_rises_from_the_default_to_the_maximum_in_state_format_2),
         T(the_quota_rejects_only_writes_that_grow_the_state),
         T(long_keys_that_differ_only_in_the_last_byte_are_distinct),
         T(a_hash_collision_of_long_keys_is_rejected),

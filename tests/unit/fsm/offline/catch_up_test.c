@@ -159,7 +159,7 @@ static void only_entries_after_the_applied_index_are_applied(void **state)
 }
 
 /* More rows than one commit takes. */
-static void a_long_log_is_committed_in_parts(void **state)
+static void a_long_log_is_applied_in_several_store_commits(void **state)
 {
     enum { ENTRIES = 5, COMMANDS = 30000 };
     struct world *w = *state;
@@ -220,7 +220,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(an_empty_state_applies_the_whole_log),
         TEST(only_entries_after_the_applied_index_are_applied),
-        TEST(a_long_log_is_committed_in_parts),
+        TEST(a_long_log_is_applied_in_several_store_commits),
         TEST(a_gap_between_the_state_and_the_log_is_rejected),
         TEST(without_a_log_the_report_describes_the_existing_state),
     };

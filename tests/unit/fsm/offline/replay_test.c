@@ -194,7 +194,7 @@ static void entries_that_the_member_has_not_applied_are_left_out(void **state)
 }
 
 /* As during the installation of a snapshot, which replaces the state first. */
-static void on_a_term_mismatch_only_the_log_base_counts_as_committed(void **state)
+static void if_state_and_log_disagree_on_a_term_only_the_log_base_counts_as_committed(void **state)
 {
     struct world *w = *state;
 
@@ -286,7 +286,7 @@ static void replay_can_be_canceled(void **state)
 
 /* ---- logs that do not continue the backup ---- */
 
-static void the_trailing_log_is_read_from_its_first_entry(void **state)
+static void replay_on_a_compacted_log_needs_a_backup_that_reaches_its_first_kept_entry(void **state)
 {
     struct world *w = *state;
     struct vxc_store *early = open_store(w, "early");
@@ -348,7 +348,7 @@ static void a_stamp_mismatch_between_backup_and_log_is_rejected(void **state)
     assert_int_equal(prepare(w), VXC_EFOREIGN);
 }
 
-static void a_partly_applied_entry_that_a_failover_replaced_is_refused(void **state)
+static void a_backup_that_ends_inside_an_entry_replaced_by_a_failover_is_rejected(void **state)
 {
     struct world *w = *state;
 
@@ -375,18 +375,18 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(entries_that_the_member_has_not_applied_are_left_out),
-        TEST(on_a_term_mismatch_only_the_log_base_counts_as_committed),
+        TEST(if_state_and_log_disagree_on_a_term_only_the_log_base_counts_as_committed),
         TEST(replacing_the_uncommitted_tail_does_not_affect_the_replay),
         TEST(replay_can_stop_within_an_entry_and_resume_there),
         TEST(replay_to_a_time_stops_before_the_first_later_entry),
         TEST(configuration_entries_are_replayed_but_have_no_timestamp),
         TEST(replay_can_be_canceled),
-        TEST(the_trailing_log_is_read_from_its_first_entry),
+        TEST(replay_on_a_compacted_log_needs_a_backup_that_reaches_its_first_kept_entry),
         TEST(a_backup_newer_than_the_committed_entries_is_rejected),
         TEST(a_log_of_another_cluster_is_rejected),
         TEST(a_term_mismatch_between_backup_and_log_is_rejected),
         TEST(a_stamp_mismatch_between_backup_and_log_is_rejected),
-        TEST(a_partly_applied_entry_that_a_failover_replaced_is_refused),
+        TEST(a_backup_that_ends_inside_an_entry_replaced_by_a_failover_is_rejected),
         TEST(a_replayed_state_that_differs_from_the_members_state_is_rejected),
     };
 

@@ -207,7 +207,7 @@ static void restore_remembers_the_voting_sites(void **state)
 }
 
 /* The snapshot has three voters, and a record from before the third was promoted. */
-static void restore_discards_an_intended_topology_older_than_the_voters(void **state)
+static void restore_discards_an_intended_topology_with_fewer_voters_than_the_snapshot(void **state)
 {
     struct harness *h = *state;
     struct vxc_intended_topology stale = {.voters = 2};
@@ -235,7 +235,7 @@ int main(void)
         TEST(restore_removes_a_hundred_thousand_registrations),
         TEST(an_empty_state_can_be_restored),
         TEST(restore_remembers_the_voting_sites),
-        TEST(restore_discards_an_intended_topology_older_than_the_voters),
+        TEST(restore_discards_an_intended_topology_with_fewer_voters_than_the_snapshot),
     };
 
     return fixture_run_in_all_formats(tests);

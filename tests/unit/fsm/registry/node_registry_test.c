@@ -89,7 +89,7 @@ static void node_info_is_optional_and_can_be_set_after_the_join(void **state)
     assert_int_equal(h->f.result.value.size, 0);
 }
 
-static void all_watchers_see_the_same_ordered_views(void **state)
+static void all_watchers_get_the_same_node_events_and_node_lists_in_the_same_order(void **state)
 {
     struct harness *h = *state;
     uint64_t watchers[2] = {open_session(h, "w"), open_session(h, "w")};
@@ -164,7 +164,7 @@ static void a_session_can_join_as_at_most_one_node(void **state)
     assert_string_equal(members(h), "n i");
 }
 
-static void only_the_first_node_to_join_clears_the_named_map(void **state)
+static void a_join_clears_the_map_that_it_names_only_if_no_other_node_is_present(void **state)
 {
     struct harness *h = *state;
     uint64_t first = open_session(h, "c");
@@ -227,7 +227,7 @@ static void each_namespace_has_its_own_node_list(void **state)
     assert_string_equal(members(h), "");
 }
 
-static void many_members_are_listed_whole_or_in_pages(void **state)
+static void thousands_of_application_nodes_are_listed_whole_or_in_pages(void **state)
 {
     enum { MEMBERS = 3000 };
     struct harness *h = *state;
@@ -290,13 +290,13 @@ int main(void)
         test(nodes_are_listed_in_join_order),
         test(a_node_that_rejoins_moves_to_the_end_of_the_list),
         test(node_info_is_optional_and_can_be_set_after_the_join),
-        test(all_watchers_see_the_same_ordered_views),
+        test(all_watchers_get_the_same_node_events_and_node_lists_in_the_same_order),
         test(a_rejoin_under_a_new_session_sends_no_event),
         test(a_session_can_join_as_at_most_one_node),
-        test(only_the_first_node_to_join_clears_the_named_map),
+        test(a_join_clears_the_map_that_it_names_only_if_no_other_node_is_present),
         test(leave_removes_registrations_before_the_node_left_event),
         test(each_namespace_has_its_own_node_list),
-        test(many_members_are_listed_whole_or_in_pages),
+        test(thousands_of_application_nodes_are_listed_whole_or_in_pages),
         test(the_total_size_of_node_ids_is_limited),
     };
 

@@ -97,7 +97,7 @@ static void add_and_remove_are_idempotent(void **state)
     assert_int_equal(vxc_session_registration_count(h->f.fsm, session), 0);
 }
 
-static void every_change_is_an_event_with_the_whole_list(void **state)
+static void every_change_sends_an_event_with_all_registrations_of_the_address(void **state)
 {
     struct harness *h = *state;
     uint64_t watcher = open_session(h, "w");
@@ -205,7 +205,7 @@ static void resync_replaces_the_sessions_registrations_with_the_given_set(void *
     assert_int_equal(vxc_session_owned_count(h->f.fsm, session, VXC_OWNED_REGISTRATION), 0);
 }
 
-static void resync_takes_over_from_the_old_session(void **state)
+static void resync_moves_the_listed_registrations_from_older_sessions_to_the_new_one(void **state)
 {
     struct harness *h = *state;
     uint64_t old[2] = {open_session(h, "c"), open_session(h, "c")};
@@ -250,7 +250,7 @@ static void bad_registrations_are_refused(void **state)
     assert_int_equal(drop(h, 0, "a", "n", 1)->code, VXC_ESESSION);
 }
 
-static void the_list_of_an_address_is_bounded(void **state)
+static void the_total_size_of_the_registrations_of_an_address_is_limited(void **state)
 {
     static uint8_t data[VXC_MIB];
     struct harness *h = *state;
@@ -273,7 +273,7 @@ static void the_list_of_an_address_is_bounded(void **state)
     assert_int_equal(count_rows(h, VXC_DB_REGISTRATIONS, ""), 0);
 }
 
-static void a_dump_continues_after_an_address_that_grew(void **state)
+static void a_paged_dump_lists_each_address_once_while_registrations_are_added(void **state)
 {
     static const char *const names[] = {"a", "ab", "b"};
     enum { NAMES = sizeof names / sizeof names[0] };
@@ -392,16 +392,16 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         test(add_and_remove_are_idempotent),
-        test(every_change_is_an_event_with_the_whole_list),
+        test(every_change_sends_an_event_with_all_registrations_of_the_address),
         test(an_address_watch_gets_only_events_for_its_address),
         test(session_expiry_sends_one_event_per_address),
         test(re_adding_a_registration_moves_it_to_the_new_session),
         test(resync_replaces_the_sessions_registrations_with_the_given_set),
-        test(resync_takes_over_from_the_old_session),
+        test(resync_moves_the_listed_registrations_from_older_sessions_to_the_new_one),
         test(an_invalid_resync_is_rejected_without_effect),
         test(bad_registrations_are_refused),
-        test(the_list_of_an_address_is_bounded),
-        test(a_dump_continues_after_an_address_that_grew),
+        test(the_total_size_of_the_registrations_of_an_address_is_limited),
+        test(a_paged_dump_lists_each_address_once_while_registrations_are_added),
         test(addresses_may_be_any_bytes_up_to_64_kib),
         test(list_pages_through_addresses),
         test(expiry_removes_all_100000_registrations_of_a_session),

@@ -139,12 +139,12 @@ static void assert_migration_keeps_rows(struct harness *h, unsigned format)
     vxc_buffer_free(&after);
 }
 
-static void format_3_keeps_the_rows_of_format_2(void **state)
+static void upgrading_from_state_format_2_to_3_leaves_the_rows_unchanged(void **state)
 {
     assert_migration_keeps_rows(*state, VXC_FORMAT_ACCESS);
 }
 
-static void format_7_keeps_the_rows_of_format_6(void **state)
+static void upgrading_from_state_format_6_to_7_leaves_the_rows_unchanged(void **state)
 {
     const struct vxc_command command = {.op = VXC_OP_UPGRADE, .a = VXC_FORMAT_EXPIRY};
 
@@ -341,8 +341,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         test(the_migration_changes_nothing_that_clients_see, 1),
         test(a_listing_continues_across_the_migration, 1),
-        test(format_3_keeps_the_rows_of_format_2, 2),
-        test(format_7_keeps_the_rows_of_format_6, 2),
+        test(upgrading_from_state_format_2_to_3_leaves_the_rows_unchanged, 2),
+        test(upgrading_from_state_format_6_to_7_leaves_the_rows_unchanged, 2),
         cmocka_unit_test(an_upgrade_to_an_unknown_format_requires_a_newer_release),
         test(the_cost_of_a_write_is_independent_of_registration_and_watch_counts, 2),
         test(a_delta_event_contains_the_changes_of_one_command, 2),

@@ -142,7 +142,7 @@ static void a_full_reply_window_rejects_new_commands_without_effect(void **state
                      VXC_SESSION_REPLIES_MAX + 1);
 }
 
-static void a_full_window_admits_the_oldest_unanswered_request(void **state)
+static void a_full_reply_window_still_accepts_the_sequence_just_above_the_floor(void **state)
 {
     enum { LAST = VXC_SESSION_REPLIES_MAX + 2 };
     struct harness *h = *state;
@@ -159,7 +159,8 @@ static void a_full_window_admits_the_oldest_unanswered_request(void **state)
     assert_int_equal(add_once(h, session, LAST + 1, 2)->code, VXC_EBUSY);
 }
 
-static void an_ordered_session_stays_blocked_until_a_retry_even_after_a_restart(void **state)
+static void
+ordered_writes_after_a_rejected_one_fail_until_a_retry_even_across_a_restart(void **state)
 {
     enum { REFUSED = VXC_SESSION_REPLIES_MAX + 1 };
     struct harness *h = *state;
@@ -329,7 +330,7 @@ static uint64_t now_ns(void)
 
 /* No bound is asserted: the machine is shared. The number is for the eye; it should stay below 100.
  */
-static void benchmark_of_session_admit_and_remember(void **state)
+static void benchmark_of_the_sequence_check_and_reply_caching(void **state)
 {
     enum { SESSIONS = 1000, ROUNDS = 1000, IN_FLIGHT = 16 };
     struct harness *h = *state;
@@ -414,7 +415,8 @@ static void a_second_expiry_is_a_no_op_and_a_later_close_fails(void **state)
     assert_int_equal(close_session(h, session)->code, VXC_ESESSION);
 }
 
-static void a_conditional_expiry_spares_a_session_that_was_active_since(void **state)
+static void
+a_conditional_expiry_spares_a_session_that_was_active_after_the_given_index(void **state)
 {
     struct harness *h = *state;
     uint64_t session = open_session(h, "c");
@@ -531,7 +533,7 @@ static void get_shows_a_session_without_its_secret(void **state)
     assert_false(r->found);
 }
 
-static void every_row_can_be_described(void **state)
+static void every_row_that_a_session_owns_is_described_as_json_without_the_secret(void **state)
 {
     static const enum vxc_database databases[] = {VXC_DB_SESSIONS, VXC_DB_LOCKS,
                                                   VXC_DB_NODES,    VXC_DB_REGISTRATIONS,
@@ -638,22 +640,22 @@ int main(void)
         test(a_retried_command_takes_effect_once),
         test(a_sequence_at_or_below_the_floor_is_rejected),
         test(a_full_reply_window_rejects_new_commands_without_effect),
-        test(a_full_window_admits_the_oldest_unanswered_request),
-        test(an_ordered_session_stays_blocked_until_a_retry_even_after_a_restart),
+        test(a_full_reply_window_still_accepts_the_sequence_just_above_the_floor),
+        test(ordered_writes_after_a_rejected_one_fail_until_a_retry_even_across_a_restart),
         test(large_results_fill_the_reply_window_by_size),
         test(a_retry_of_a_failed_command_gets_the_cached_error),
         test(reusing_a_sequence_for_another_operation_is_rejected),
         cmocka_unit_test(the_reply_window_agrees_with_a_naive_model),
         cmocka_unit_test(a_corrupt_reply_window_row_is_rejected),
-        test(benchmark_of_session_admit_and_remember),
+        test(benchmark_of_the_sequence_check_and_reply_caching),
         test(expiry_releases_all_session_resources_with_events_in_order),
         test(a_second_expiry_is_a_no_op_and_a_later_close_fails),
-        test(a_conditional_expiry_spares_a_session_that_was_active_since),
+        test(a_conditional_expiry_spares_a_session_that_was_active_after_the_given_index),
         test(close_succeeds_and_sends_a_session_closed_event),
         test(expiry_releases_all_100000_locks_of_a_session),
         test(list_pages_through_all_sessions_in_id_order),
         test(get_shows_a_session_without_its_secret),
-        test(every_row_can_be_described),
+        test(every_row_that_a_session_owns_is_described_as_json_without_the_secret),
         test(the_digest_does_not_depend_on_commit_timing),
     };
 

@@ -135,7 +135,7 @@ static void a_namespace_above_its_limit_can_shrink(void **state)
     vxc_buffer_free(&list);
 }
 
-static void measuring_a_large_namespace_pauses(void **state)
+static void setting_a_limit_measures_the_usage_of_a_large_namespace_in_several_steps(void **state)
 {
     enum { COUNTERS = 3000, WORK = 500 };
     struct harness *h = *state;
@@ -403,7 +403,7 @@ static void the_number_of_limits_is_bounded(void **state)
 }
 
 /* Members of an earlier release write no owner, and all members must have the same rows. */
-static void limits_and_owners_begin_with_format_3(void **state)
+static void tenant_limits_and_session_owners_are_not_stored_before_state_format_3(void **state)
 {
     struct harness h;
     struct vxc_session_view view;
@@ -435,13 +435,13 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(each_item_is_charged_its_exact_cost_against_the_limit),
         TEST(a_namespace_above_its_limit_can_shrink),
-        TEST(measuring_a_large_namespace_pauses),
+        TEST(setting_a_limit_measures_the_usage_of_a_large_namespace_in_several_steps),
         TEST(deadlines_of_cleared_maps_do_not_accumulate),
         TEST(only_growth_past_the_limit_is_rejected_and_usage_matches_the_rows),
         TEST(sessions_are_limited_per_user),
         TEST(invalid_limits_are_rejected),
         TEST(the_number_of_limits_is_bounded),
-        cmocka_unit_test(limits_and_owners_begin_with_format_3),
+        cmocka_unit_test(tenant_limits_and_session_owners_are_not_stored_before_state_format_3),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

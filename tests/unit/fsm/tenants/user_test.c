@@ -113,7 +113,7 @@ static void grants_tokens_and_certificates_of_a_user_survive_a_restart(void **st
     assert_int_equal(active_owner(h, "shop.example").size, 0);
 }
 
-static void keep_flags_preserve_fields_and_the_oldest_tokens_are_evicted(void **state)
+static void a_user_update_keeps_the_flagged_fields_and_evicts_the_oldest_excess_tokens(void **state)
 {
     struct harness *h = *state;
     struct wanted w = {{0}, {0}, {0}, {0}};
@@ -318,7 +318,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(grants_tokens_and_certificates_of_a_user_survive_a_restart),
-        TEST(keep_flags_preserve_fields_and_the_oldest_tokens_are_evicted),
+        TEST(a_user_update_keeps_the_flagged_fields_and_evicts_the_oldest_excess_tokens),
         TEST(a_certificate_belongs_to_one_user),
         TEST(invalid_user_definitions_are_rejected),
         TEST(the_number_of_users_is_limited),

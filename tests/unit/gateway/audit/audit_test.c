@@ -117,7 +117,7 @@ static void requests_rejected_before_the_raft_log_are_audited(void **state)
     assert_int_equal(logged("what=map_clear name=m result=EBUSY namespace=\"\" index=0\n"), 1);
 }
 
-static void unknown_outcomes_are_logged(void **state)
+static void a_change_with_an_unknown_outcome_is_audited_as_eunknown(void **state)
 {
     struct world *w = *state;
     const struct vxc_message set = user_set("shop");
@@ -176,7 +176,7 @@ static void a_long_grant_list_is_split_across_audit_lines(void **state)
     vxc_buffer_free(&item);
 }
 
-static void a_dump_is_audited_even_if_it_has_a_cursor(void **state)
+static void a_dump_request_cannot_avoid_the_audit_log_by_passing_a_cursor(void **state)
 {
     struct world *w = *state;
     struct vxc_message dump = message_of(VXC_KIND_DUMP);
@@ -223,7 +223,7 @@ static void get_prune_cursor(struct world *w, struct vxc_buffer *cursor)
     vxc_buffer_clear(&lines);
 }
 
-static void a_prune_is_audited_once_even_if_it_starts_with_a_cursor(void **state)
+static void a_paged_namespace_prune_is_audited_once_even_if_it_starts_with_a_cursor(void **state)
 {
     struct vxc_message m = message_of(VXC_KIND_USE_NAMESPACE);
     struct vxc_buffer cursor = {0};
@@ -249,7 +249,7 @@ static void a_prune_is_audited_once_even_if_it_starts_with_a_cursor(void **state
 
 /* ---- refusals ---- */
 
-static void a_refused_resume_names_the_session(void **state)
+static void a_resume_with_a_wrong_secret_is_audited_with_the_session_id_but_no_secret(void **state)
 {
     struct world *w = *state;
     struct vxc_message resume = message_of(VXC_KIND_SESSION_RESUME);
@@ -357,11 +357,11 @@ int main(void)
         TEST(a_cluster_id_probe_is_not_audited_as_a_denial),
         TEST(a_change_is_logged_with_the_address_of_a_client_that_has_left),
         TEST(requests_rejected_before_the_raft_log_are_audited),
-        TEST(unknown_outcomes_are_logged),
+        TEST(a_change_with_an_unknown_outcome_is_audited_as_eunknown),
         TEST(a_long_grant_list_is_split_across_audit_lines),
-        TEST(a_dump_is_audited_even_if_it_has_a_cursor),
-        TEST(a_prune_is_audited_once_even_if_it_starts_with_a_cursor),
-        TEST(a_refused_resume_names_the_session),
+        TEST(a_dump_request_cannot_avoid_the_audit_log_by_passing_a_cursor),
+        TEST(a_paged_namespace_prune_is_audited_once_even_if_it_starts_with_a_cursor),
+        TEST(a_resume_with_a_wrong_secret_is_audited_with_the_session_id_but_no_secret),
         TEST(denials_are_rate_limited_per_client_and_the_omitted_count_is_logged),
         TEST(rate_limit_counters_are_bounded_and_one_user_cannot_exhaust_them),
     };

@@ -222,7 +222,7 @@ static void sessions_of_other_namespaces_are_not_shown(void **state)
     client_close(&other);
 }
 
-static void a_foreign_session_cannot_be_expired_while_it_opens(void **state)
+static void an_admin_cannot_expire_a_session_being_opened_in_another_namespace(void **state)
 {
     struct world *w = *state;
     struct vxc_message m = message_of(VXC_KIND_SESSION_OPEN);
@@ -247,7 +247,7 @@ static void a_foreign_session_cannot_be_expired_while_it_opens(void **state)
     client_close(&other);
 }
 
-static void a_resumed_session_uses_the_permissions_for_its_own_namespace(void **state)
+static void after_a_resume_permissions_are_checked_against_the_sessions_namespace(void **state)
 {
     struct world *w = *state;
     struct vxc_msg_session_reply s;
@@ -376,7 +376,7 @@ static void a_client_certificate_determines_the_user(void **state)
     client_close(&c);
 }
 
-static void the_generic_client_certificate_may_write_until_a_user_is_defined(void **state)
+static void the_default_client_certificate_may_write_until_a_user_of_its_name_exists(void **state)
 {
     struct world *w = *state;
     struct client c;
@@ -480,11 +480,11 @@ int main(void)
         TEST(one_name_without_permission_rejects_the_whole_transaction),
         TEST(a_fenced_write_also_needs_read_permission_on_its_lock),
         TEST(sessions_of_other_namespaces_are_not_shown),
-        TEST(a_foreign_session_cannot_be_expired_while_it_opens),
-        TEST(a_resumed_session_uses_the_permissions_for_its_own_namespace),
+        TEST(an_admin_cannot_expire_a_session_being_opened_in_another_namespace),
+        TEST(after_a_resume_permissions_are_checked_against_the_sessions_namespace),
         TEST(changing_a_user_closes_its_connections_and_applies_on_reconnect),
         TEST(a_client_certificate_determines_the_user),
-        TEST(the_generic_client_certificate_may_write_until_a_user_is_defined),
+        TEST(the_default_client_certificate_may_write_until_a_user_of_its_name_exists),
         TEST(a_revoked_certificate_is_denied_even_with_a_valid_token),
         TEST(users_can_be_created_once_the_state_is_migrated),
         TEST(creating_a_user_requires_all_members_to_be_upgraded),

@@ -172,7 +172,7 @@ static void a_write_received_after_a_revocation_is_not_proposed(void **state)
     client_close(&admin);
 }
 
-static void a_write_proceeds_after_a_change_that_failed(void **state)
+static void a_write_queued_behind_a_failed_update_of_its_user_succeeds(void **state)
 {
     struct world *w = *state;
     struct vxc_message m = message_of(VXC_KIND_USER_SET);
@@ -298,7 +298,7 @@ static void a_session_resumes_only_with_permission_for_all_it_owns(void **state)
     }
 }
 
-static void repeated_hellos_and_resumes_do_not_scan_the_session_again(void **state)
+static void repeated_resumes_do_not_recheck_permissions_on_all_that_a_session_owns(void **state)
 {
     enum { REGISTRATIONS = 200 };
     struct world *w = *state;
@@ -350,7 +350,7 @@ static void rejected_resumes_do_not_keep_a_lock_holders_session_alive(void **sta
     client_close(&c);
 }
 
-static void a_change_that_keeps_the_permission_loses_no_event(void **state)
+static void a_user_update_that_keeps_read_permission_loses_no_watch_event(void **state)
 {
     struct world *w = *state;
     struct client c, admin;
@@ -419,7 +419,7 @@ static void another_identity_does_not_inherit_a_watch(void **state)
     client_close(&admin);
 }
 
-static void a_change_of_the_own_user_leaves_no_write_in_flight(void **state)
+static void a_session_that_changed_its_own_user_can_be_resumed_by_another_user(void **state)
 {
     const struct granted reduced = {VXC_LEVEL_READ, "shop", ""};
     struct world *w = *state;
@@ -441,7 +441,8 @@ static void a_change_of_the_own_user_leaves_no_write_in_flight(void **state)
     client_close(&other);
 }
 
-static void only_its_owner_gets_the_history_of_a_session(void **state)
+static void
+only_the_user_that_opened_a_session_gets_its_past_events_and_cached_replies(void **state)
 {
     struct world *w = *state;
     struct vxc_message put = message_of(VXC_KIND_MAP_PUT);
@@ -478,7 +479,8 @@ static void only_its_owner_gets_the_history_of_a_session(void **state)
     client_close(&admin);
 }
 
-static void a_wider_grant_reveals_no_history_from_before_a_takeover(void **state)
+static void
+a_user_that_took_over_a_session_gets_no_earlier_events_even_with_a_wider_grant(void **state)
 {
     static struct client c, heir, admin; /* the teardown uses them if the planted bug fails it */
     struct world *w = *state;
@@ -545,7 +547,7 @@ static void removing_a_user_gives_its_certificate_no_other_identity(void **state
     client_close(&admin);
 }
 
-static void assigning_a_name_to_a_user_closes_its_connections(void **state)
+static void assigning_a_certificate_name_to_a_user_closes_connections_using_that_name(void **state)
 {
     struct world *w = *state;
     struct client c, admin;
@@ -608,7 +610,7 @@ static void a_mixed_cluster_rejects_user_changes_that_need_format_3(void **state
     client_close(&other);
 }
 
-static void a_mixed_cluster_refuses_to_unassign_the_generic_certificate_name(void **state)
+static void a_mixed_version_cluster_refuses_to_unassign_the_default_client_certificate(void **state)
 {
     struct client admin;
 
@@ -660,29 +662,29 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_write_received_after_a_revocation_is_not_proposed),
-        TEST(a_write_proceeds_after_a_change_that_failed),
+        TEST(a_write_queued_behind_a_failed_update_of_its_user_succeeds),
         TEST(a_write_waits_until_a_new_primary_has_applied_its_log),
         TEST(a_pending_read_is_not_answered_after_a_revocation),
         TEST(no_event_follows_a_revocation_in_the_same_turn),
         TEST(a_session_resumes_only_with_permission_for_all_it_owns),
         cmocka_unit_test_setup_teardown(a_session_resumes_only_with_permission_for_all_it_owns,
                                         setup_format_1, world_teardown),
-        TEST(repeated_hellos_and_resumes_do_not_scan_the_session_again),
+        TEST(repeated_resumes_do_not_recheck_permissions_on_all_that_a_session_owns),
         TEST(rejected_resumes_do_not_keep_a_lock_holders_session_alive),
-        TEST(a_change_that_keeps_the_permission_loses_no_event),
+        TEST(a_user_update_that_keeps_read_permission_loses_no_watch_event),
         TEST(events_from_a_time_without_permission_are_never_replayed),
         TEST(another_identity_does_not_inherit_a_watch),
-        TEST(a_change_of_the_own_user_leaves_no_write_in_flight),
-        TEST(only_its_owner_gets_the_history_of_a_session),
-        TEST(a_wider_grant_reveals_no_history_from_before_a_takeover),
+        TEST(a_session_that_changed_its_own_user_can_be_resumed_by_another_user),
+        TEST(only_the_user_that_opened_a_session_gets_its_past_events_and_cached_replies),
+        TEST(a_user_that_took_over_a_session_gets_no_earlier_events_even_with_a_wider_grant),
         TEST(removing_a_user_gives_its_certificate_no_other_identity),
-        TEST(assigning_a_name_to_a_user_closes_its_connections),
+        TEST(assigning_a_certificate_name_to_a_user_closes_connections_using_that_name),
         TEST(revoking_a_key_denies_every_certificate_with_that_key),
         cmocka_unit_test_setup_teardown(a_mixed_cluster_rejects_user_changes_that_need_format_3,
                                         setup_format_1, world_teardown),
         cmocka_unit_test_setup_teardown(
-            a_mixed_cluster_refuses_to_unassign_the_generic_certificate_name, setup_format_1,
-            world_teardown),
+            a_mixed_version_cluster_refuses_to_unassign_the_default_client_certificate,
+            setup_format_1, world_teardown),
         TEST(a_denied_connection_is_closed_after_a_second),
     };
 

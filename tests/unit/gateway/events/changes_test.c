@@ -134,7 +134,7 @@ static void expect(struct watcher *watcher, enum vxc_event_type type, const char
 
 /* ---- how an entry changes ---- */
 
-static void every_write_reports_the_previous_state(void **state)
+static void the_event_of_every_map_put_replace_and_remove_carries_the_old_value(void **state)
 {
     struct world *w = *state;
     struct watcher old;
@@ -334,7 +334,8 @@ static void an_old_value_is_stored_only_while_a_watch_on_its_key_requests_it(voi
     client_close(&old.client);
 }
 
-static void a_flood_of_old_values_is_bounded_and_resyncs_only_their_watchers(void **state)
+static void
+a_backlog_of_old_values_is_bounded_and_resyncs_only_watchers_that_want_them(void **state)
 {
     enum { BUDGET = 1 * VXC_MIB, COUNT = 2 * VXC_BACKLOG_HARD_FACTOR * BUDGET / LARGE };
     struct world *w = *state;
@@ -373,7 +374,7 @@ static void a_flood_of_old_values_is_bounded_and_resyncs_only_their_watchers(voi
     client_close(&old.client);
 }
 
-static void the_old_value_is_omitted_if_both_do_not_fit_in_a_frame(void **state)
+static void an_event_omits_the_old_value_if_old_and_new_value_exceed_a_frame(void **state)
 {
     struct world *w = *state;
     struct vxc_msg_event_change event;
@@ -422,15 +423,15 @@ static void the_value_is_omitted_if_it_does_not_fit_in_a_frame_with_its_key(void
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        test(every_write_reports_the_previous_state),
+        test(the_event_of_every_map_put_replace_and_remove_carries_the_old_value),
         test(legacy_writes_transactions_and_syncs_report_the_old_value),
         test(a_put_after_the_deadline_is_reported_after_the_expiry_event),
         test(a_delayed_expiry_event_is_sent_before_a_write_to_the_same_key),
         test(a_new_primary_replays_events_at_each_watchs_detail_level),
         test(the_detail_of_a_watch_survives_a_restart),
         test(an_old_value_is_stored_only_while_a_watch_on_its_key_requests_it),
-        test(a_flood_of_old_values_is_bounded_and_resyncs_only_their_watchers),
-        test(the_old_value_is_omitted_if_both_do_not_fit_in_a_frame),
+        test(a_backlog_of_old_values_is_bounded_and_resyncs_only_watchers_that_want_them),
+        test(an_event_omits_the_old_value_if_old_and_new_value_exceed_a_frame),
         test(the_value_is_omitted_if_it_does_not_fit_in_a_frame_with_its_key),
     };
 

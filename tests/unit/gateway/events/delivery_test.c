@@ -158,7 +158,7 @@ static void registration_lists_are_coalesced_per_turn_and_precede_the_replies(vo
 }
 
 /* A queued list is built when it is sent, so it would show what was added after the revocation. */
-static void a_queued_list_is_not_built_after_the_identity_changed(void **state)
+static void a_queued_registration_list_is_not_sent_after_the_clients_user_changed(void **state)
 {
     static const char *const next_tokens[] = {NULL, "guest." SECRET, "shop." OTHER};
     struct world *w = *state;
@@ -190,7 +190,8 @@ static void a_queued_list_is_not_built_after_the_identity_changed(void **state)
     client_close(&admin);
 }
 
-static void a_new_identity_gets_lists_once_the_queue_has_drained(void **state)
+static void
+a_reauthenticated_client_gets_registration_lists_after_its_old_events_drain(void **state)
 {
     struct world *w = *state;
     struct client c, admin;
@@ -265,7 +266,8 @@ static void a_read_that_awaits_its_quorum_round_is_answered_after_newer_events(v
     client_close(&node);
 }
 
-static void a_coalesced_list_keeps_its_position_before_later_events(void **state)
+static void
+a_coalesced_registration_list_precedes_events_that_followed_its_first_change(void **state)
 {
     struct world *w = *state;
     struct client node;
@@ -289,7 +291,7 @@ static void a_coalesced_list_keeps_its_position_before_later_events(void **state
     client_close(&other);
 }
 
-static void coalesced_lists_are_sent_in_the_order_of_their_last_changes(void **state)
+static void coalesced_registration_lists_are_sent_in_the_order_of_their_last_changes(void **state)
 {
     struct world *w = *state;
     struct client node;
@@ -312,7 +314,8 @@ static void coalesced_lists_are_sent_in_the_order_of_their_last_changes(void **s
     client_close(&other);
 }
 
-static void a_blocked_client_gets_only_the_latest_list_when_it_resumes_reading(void **state)
+static void
+a_blocked_client_gets_only_the_latest_registration_list_when_it_reads_again(void **state)
 {
     struct world *w = *state;
     struct client node;
@@ -336,7 +339,7 @@ static void a_blocked_client_gets_only_the_latest_list_when_it_resumes_reading(v
     client_close(&other);
 }
 
-static void addresses_beyond_the_coalescing_limit_are_all_sent(void **state)
+static void every_address_gets_its_registration_event_even_beyond_the_coalescing_limit(void **state)
 {
     struct world *w = *state;
     struct client node;
@@ -454,7 +457,7 @@ static void join(struct client *c, struct vxc_slice node_id)
     (void)client_send(c, &m);
 }
 
-static void deltas_are_not_coalesced_and_precede_the_node_left_event(void **state)
+static void registration_deltas_are_not_coalesced_and_precede_the_node_left_event(void **state)
 {
     struct world *w = *state;
     struct client node;
@@ -524,12 +527,12 @@ static unsigned count_member_lists(struct world *w, size_t id_size, unsigned rou
     return count;
 }
 
-static void every_member_event_has_its_own_list(void **state)
+static void node_list_events_for_a_blocked_client_are_not_coalesced(void **state)
 {
     assert_int_equal(count_member_lists(*state, SMALL, 100), 200);
 }
 
-static void member_lists_beyond_the_limit_are_skipped(void **state)
+static void node_list_events_for_a_blocked_client_are_skipped_beyond_a_byte_limit(void **state)
 {
     enum { LIST_SIZE = VXC_NAME_SIZE_MAX, EVENTS = VXC_MEMBER_LIST_BYTES_MAX / LIST_SIZE };
 
@@ -537,7 +540,7 @@ static void member_lists_beyond_the_limit_are_skipped(void **state)
                     EVENTS + 1);
 }
 
-static void a_delayed_join_reply_has_the_list_of_its_epoch(void **state)
+static void a_delayed_join_reply_lists_the_nodes_as_of_the_join_not_the_current_ones(void **state)
 {
     struct world *w = *state;
     struct client first;
@@ -685,7 +688,7 @@ static void a_slow_watcher_cannot_throttle_writers_forever(void **state)
     expect_cut(&b, "more slowly");
 }
 
-static void the_backlog_has_a_hard_limit(void **state)
+static void a_watcher_is_disconnected_when_the_event_backlog_reaches_its_memory_limit(void **state)
 {
     struct burst b;
 
@@ -776,24 +779,24 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         test(registration_lists_are_coalesced_per_turn_and_precede_the_replies),
-        test(a_queued_list_is_not_built_after_the_identity_changed),
-        test(a_new_identity_gets_lists_once_the_queue_has_drained),
+        test(a_queued_registration_list_is_not_sent_after_the_clients_user_changed),
+        test(a_reauthenticated_client_gets_registration_lists_after_its_old_events_drain),
         test(a_read_reply_is_ordered_between_earlier_and_later_events),
         test(a_read_that_awaits_its_quorum_round_is_answered_after_newer_events),
-        test(a_coalesced_list_keeps_its_position_before_later_events),
-        test(coalesced_lists_are_sent_in_the_order_of_their_last_changes),
-        test(a_blocked_client_gets_only_the_latest_list_when_it_resumes_reading),
-        test(addresses_beyond_the_coalescing_limit_are_all_sent),
+        test(a_coalesced_registration_list_precedes_events_that_followed_its_first_change),
+        test(coalesced_registration_lists_are_sent_in_the_order_of_their_last_changes),
+        test(a_blocked_client_gets_only_the_latest_registration_list_when_it_reads_again),
+        test(every_address_gets_its_registration_event_even_beyond_the_coalescing_limit),
         test(events_queued_at_a_disconnect_are_delivered_on_resume),
         test(queued_events_are_sent_before_a_step_down_closes_the_connection),
-        test(deltas_are_not_coalesced_and_precede_the_node_left_event),
-        test(every_member_event_has_its_own_list),
-        test(member_lists_beyond_the_limit_are_skipped),
-        test(a_delayed_join_reply_has_the_list_of_its_epoch),
+        test(registration_deltas_are_not_coalesced_and_precede_the_node_left_event),
+        test(node_list_events_for_a_blocked_client_are_not_coalesced),
+        test(node_list_events_for_a_blocked_client_are_skipped_beyond_a_byte_limit),
+        test(a_delayed_join_reply_lists_the_nodes_as_of_the_join_not_the_current_ones),
         test(a_burst_throttles_its_writer_and_disconnects_no_client),
         test(a_watcher_that_stops_reading_is_disconnected),
         test(a_slow_watcher_cannot_throttle_writers_forever),
-        test(the_backlog_has_a_hard_limit),
+        test(a_watcher_is_disconnected_when_the_event_backlog_reaches_its_memory_limit),
         test(queued_replies_stop_the_reading_of_requests),
         test(reads_never_see_a_partially_closed_session),
     };

@@ -103,7 +103,7 @@ static void a_connection_is_closed_when_the_epoch_changes(void **state)
 }
 
 /* The lag measurement starts such rounds. */
-static void a_round_confirmed_before_a_replica_change_answers_no_later_read(void **state)
+static void a_read_needs_a_new_quorum_round_after_the_replica_object_is_replaced(void **state)
 {
     struct world *w = *state;
     struct client c;
@@ -201,7 +201,7 @@ static void bootstrap(struct world *w)
     assert_true(vxc_fsm_bootstrapped(w->state.fsm));
 }
 
-static void hello_reports_the_primary_only_with_a_cluster_id(void **state)
+static void the_hello_reply_names_no_primary_until_the_cluster_has_an_id(void **state)
 {
     struct world *w = *state;
     struct client c;
@@ -261,12 +261,12 @@ int main(void)
         TEST(stale_reads_are_answered_by_any_node_with_the_applied_index),
         TEST(a_stale_read_beyond_the_lag_limit_becomes_linearizable),
         TEST(a_connection_is_closed_when_the_epoch_changes),
-        TEST(a_round_confirmed_before_a_replica_change_answers_no_later_read),
+        TEST(a_read_needs_a_new_quorum_round_after_the_replica_object_is_replaced),
         TEST(a_follower_rejects_a_write_despite_the_stale_flag),
         TEST(a_follower_redirects_legacy_requests),
         TEST(ping_status_and_members_are_answered_by_any_node),
         TEST(a_follower_answers_hello_and_proposes_nothing),
-        TEST(hello_reports_the_primary_only_with_a_cluster_id),
+        TEST(the_hello_reply_names_no_primary_until_the_cluster_has_an_id),
         TEST(a_namespace_unknown_to_a_follower_reads_as_empty_until_replicated),
     };
 

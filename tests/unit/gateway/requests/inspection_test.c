@@ -309,7 +309,7 @@ static struct vxc_message search(uint8_t what, uint64_t holder, const char *pref
     return m;
 }
 
-static void awaited_locks_are_found_without_reading_the_others(void **state)
+static void a_search_for_locks_with_waiters_does_not_read_uncontended_locks(void **state)
 {
     struct world *w = *state;
     struct client holder, waiter;
@@ -533,7 +533,7 @@ static void every_list_takes_a_prefix(void **state)
     client_close(&c);
 }
 
-static void a_prefix_bounds_the_work_of_a_page(void **state)
+static void a_prefix_scan_reads_a_bounded_number_of_rows_per_page(void **state)
 {
     struct vxc_message map = message_of(VXC_KIND_MAP_SCAN);
     struct vxc_message multimap = message_of(VXC_KIND_MULTIMAP_SCAN);
@@ -627,11 +627,11 @@ int main(void)
         TEST(connections_are_paged_by_id),
         TEST(pipelined_connection_lists_yield_to_other_clients),
         TEST(a_tenant_sees_only_the_connections_of_its_namespace),
-        TEST(awaited_locks_are_found_without_reading_the_others),
+        TEST(a_search_for_locks_with_waiters_does_not_read_uncontended_locks),
         TEST(a_lock_search_covers_only_namespaces_that_the_user_may_read),
         TEST(usage_is_measured_in_bounded_pages),
         TEST(every_list_takes_a_prefix),
-        TEST(a_prefix_bounds_the_work_of_a_page),
+        TEST(a_prefix_scan_reads_a_bounded_number_of_rows_per_page),
         TEST(a_write_can_keep_the_expiry_time),
         TEST(keeping_a_ttl_is_refused_in_an_older_format),
     };

@@ -260,7 +260,7 @@ static void a_rejected_membership_change_reports_the_reason(void **state)
     client_close(&c);
 }
 
-static void a_transfer_is_answered_when_the_role_has_changed(void **state)
+static void a_primary_transfer_request_is_answered_once_the_node_has_stepped_down(void **state)
 {
     struct world *w = *state;
     struct vxc_message m;
@@ -297,7 +297,7 @@ static void a_transfer_that_does_not_complete_times_out(void **state)
     client_close(&c);
 }
 
-static void a_write_waits_for_the_outcome_of_a_remote_transfer(void **state)
+static void a_write_during_a_primary_transfer_waits_and_is_then_redirected_or_proposed(void **state)
 {
     struct world *w = *state;
     struct client c;
@@ -388,9 +388,9 @@ int main(void)
         TEST(a_concurrent_membership_change_is_rejected_as_busy),
         TEST(a_membership_change_is_serialized_with_pipelined_requests),
         TEST(a_rejected_membership_change_reports_the_reason),
-        TEST(a_transfer_is_answered_when_the_role_has_changed),
+        TEST(a_primary_transfer_request_is_answered_once_the_node_has_stepped_down),
         TEST(a_transfer_that_does_not_complete_times_out),
-        TEST(a_write_waits_for_the_outcome_of_a_remote_transfer),
+        TEST(a_write_during_a_primary_transfer_waits_and_is_then_redirected_or_proposed),
         TEST(a_membership_change_completes_after_its_client_disconnects),
         TEST(a_checkpoint_reply_contains_its_log_index),
     };

@@ -162,7 +162,8 @@ static void a_write_waits_behind_large_reads(void **state)
     client_close(&c);
 }
 
-static void scans_between_two_writes_are_limited(void **state)
+static void
+a_pipelined_write_behind_too_many_scans_waits_for_the_previous_write_to_commit(void **state)
 {
     struct world *w = *state;
     struct client c;
@@ -232,7 +233,7 @@ static void buffered_read_replies_between_two_writes_are_limited(void **state)
 }
 
 /* The client would resume its events after the index of such a response. */
-static void a_deposed_primary_reports_no_index_beyond_its_events(void **state)
+static void replies_of_a_deposed_primary_carry_no_index_from_after_its_step_down(void **state)
 {
     const struct vxc_command put = fixture_command(VXC_OP_MAP_PUT, "m", "k", "v");
     struct vxc_message m = message_of(VXC_KIND_REGISTRATION_GET);
@@ -294,7 +295,7 @@ static void a_map_size_between_writes_waits_for_the_count_of_expired_rows(void *
     client_close(&c);
 }
 
-static void a_scan_reaches_its_first_row_over_several_turns(void **state)
+static void a_scan_skips_a_long_run_of_expired_rows_over_several_turns(void **state)
 {
     struct world *w = *state;
     struct vxc_message m = message_of(VXC_KIND_MAP_SCAN);
@@ -363,7 +364,7 @@ static bool has_found(struct world *w, struct client *c)
     return m.value_reply.value.present;
 }
 
-static void a_new_primary_delays_only_reads_of_overdue_entries(void **state)
+static void a_new_primary_delays_only_reads_of_map_entries_whose_expiry_is_overdue(void **state)
 {
     struct world *w = *state;
     static struct client c; /* the teardown closes it after a failure */
@@ -381,7 +382,7 @@ static void a_new_primary_delays_only_reads_of_overdue_entries(void **state)
     client_close(&c);
 }
 
-static void a_primary_that_cannot_log_the_expiry_serves_the_entry(void **state)
+static void an_overdue_map_entry_stays_readable_if_the_primary_cannot_log_its_expiry(void **state)
 {
     struct world *w = *state;
     struct client c;
@@ -430,17 +431,17 @@ static void a_write_waits_while_marked_rows_fill_its_namespace(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        test(a_new_primary_delays_only_reads_of_overdue_entries),
-        test(a_primary_that_cannot_log_the_expiry_serves_the_entry),
+        test(a_new_primary_delays_only_reads_of_map_entries_whose_expiry_is_overdue),
+        test(an_overdue_map_entry_stays_readable_if_the_primary_cannot_log_its_expiry),
         test(a_write_waits_while_marked_rows_fill_its_namespace),
         test(large_reads_are_spread_over_turns),
         test(a_light_reader_is_not_starved_between_heavy_ones),
         test(a_write_waits_behind_large_reads),
-        test(scans_between_two_writes_are_limited),
+        test(a_pipelined_write_behind_too_many_scans_waits_for_the_previous_write_to_commit),
         test(a_map_size_between_writes_waits_for_the_count_of_expired_rows),
-        test(a_scan_reaches_its_first_row_over_several_turns),
+        test(a_scan_skips_a_long_run_of_expired_rows_over_several_turns),
         test(a_waiting_write_is_not_proposed_after_a_failover),
-        test(a_deposed_primary_reports_no_index_beyond_its_events),
+        test(replies_of_a_deposed_primary_carry_no_index_from_after_its_step_down),
         test(buffered_read_replies_between_two_writes_are_limited),
     };
 

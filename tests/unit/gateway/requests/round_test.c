@@ -89,7 +89,7 @@ static void replies_keep_the_order_of_requests(void **state)
     client_close(&c);
 }
 
-static void a_read_evaluated_early_is_rejected_if_its_round_fails(void **state)
+static void a_read_executed_before_its_quorum_round_is_rejected_if_the_round_fails(void **state)
 {
     struct world *w = *state;
     struct vxc_gateway_stats stats;
@@ -114,7 +114,8 @@ static void a_read_evaluated_early_is_rejected_if_its_round_fails(void **state)
     client_close(&c);
 }
 
-static void an_early_write_failure_keeps_pipelined_reads_in_order(void **state)
+static void
+pipelined_reads_stay_in_order_when_a_write_fails_before_earlier_ones_commit(void **state)
 {
     const struct vxc_result full = {.code = VXC_ENOSPC, .text = "no space"};
     struct world *w = *state;
@@ -251,8 +252,8 @@ int main(void)
         TEST(a_read_waits_for_its_quorum_round),
         TEST(a_later_round_answers_earlier_reads_too),
         TEST(replies_keep_the_order_of_requests),
-        TEST(a_read_evaluated_early_is_rejected_if_its_round_fails),
-        TEST(an_early_write_failure_keeps_pipelined_reads_in_order),
+        TEST(a_read_executed_before_its_quorum_round_is_rejected_if_the_round_fails),
+        TEST(pipelined_reads_stay_in_order_when_a_write_fails_before_earlier_ones_commit),
         TEST(pipelined_reads_each_see_the_preceding_write),
         TEST(a_read_confirmed_before_the_preceding_write_commits_sees_that_write),
         TEST(a_pending_read_is_freed_when_its_client_disconnects),

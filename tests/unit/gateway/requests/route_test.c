@@ -168,7 +168,8 @@ static void transactions_take_data_operations_only(void **state)
     vxc_buffer_free(&scratch);
 }
 
-static void only_data_writes_can_be_fenced_and_they_keep_their_write_class(void **state)
+static void
+a_fenced_write_may_wrap_only_a_data_write_and_is_classified_like_that_write(void **state)
 {
     struct vxc_message m = plain(VXC_KIND_FENCED_WRITE);
     struct vxc_command c;
@@ -196,7 +197,7 @@ static void only_data_writes_can_be_fenced_and_they_keep_their_write_class(void 
     assert_int_equal(vxc_route_to_command(&m, NULL, &c, &text), VXC_EINVAL);
 }
 
-static void the_format_is_also_checked_inside_a_transaction(void **state)
+static void the_required_state_format_is_checked_for_operations_inside_a_transaction(void **state)
 {
     struct vxc_message m = vxc_message_of(VXC_KIND_TRANSACTION);
     const uint8_t on_lock[] = {VXC_KIND_COMPARE, 0, 2, 0, 0, 0, VXC_KIND_LOCK_GET, 0};
@@ -256,8 +257,9 @@ int main(void)
         cmocka_unit_test(request_fields_are_mapped_to_the_command_fields),
         cmocka_unit_test(out_of_range_fields_are_rejected_with_an_error_message),
         cmocka_unit_test(transactions_take_data_operations_only),
-        cmocka_unit_test(only_data_writes_can_be_fenced_and_they_keep_their_write_class),
-        cmocka_unit_test(the_format_is_also_checked_inside_a_transaction),
+        cmocka_unit_test(
+            a_fenced_write_may_wrap_only_a_data_write_and_is_classified_like_that_write),
+        cmocka_unit_test(the_required_state_format_is_checked_for_operations_inside_a_transaction),
         cmocka_unit_test(a_state_sync_that_only_deletes_is_allowed_on_a_full_disk),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

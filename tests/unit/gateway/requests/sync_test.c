@@ -84,7 +84,7 @@ static bool has_logged(const struct vxc_buffer *log, const char *part)
     return log->size > 0 && memmem(log->data, log->size, part, strlen(part)) != NULL;
 }
 
-static void legacy_removals_are_audited_after_the_client_has_left(void **state)
+static void legacy_clears_and_destroys_are_audited_even_if_the_client_has_disconnected(void **state)
 {
     struct world *w = *state;
     const struct vxc_sync_operation operations[] = {
@@ -220,7 +220,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_state_sync_is_one_entry_applied_once),
-        TEST(legacy_removals_are_audited_after_the_client_has_left),
+        TEST(legacy_clears_and_destroys_are_audited_even_if_the_client_has_disconnected),
         TEST(every_state_sync_operation_is_translated_and_applied),
         TEST(an_empty_state_sync_is_acknowledged),
     };

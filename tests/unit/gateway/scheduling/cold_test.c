@@ -157,7 +157,8 @@ static void an_uncached_multimap_search_is_spread_over_turns(void **state)
     client_close(&c);
 }
 
-static void an_unpaged_list_is_prefetched_and_can_be_abandoned(void **state)
+static void
+an_uncached_legacy_list_is_read_in_steps_even_if_another_reader_disconnects(void **state)
 {
     struct world *w = *state;
     struct vxc_message m = message_of(VXC_KIND_LEGACY_VALUES);
@@ -210,7 +211,7 @@ int main(void)
         test(uncached_writers_share_turns_and_do_not_delay_a_cached_writer),
         test(uncached_reads_between_two_writes_are_spread_over_turns),
         test(an_uncached_multimap_search_is_spread_over_turns),
-        test(an_unpaged_list_is_prefetched_and_can_be_abandoned),
+        test(an_uncached_legacy_list_is_read_in_steps_even_if_another_reader_disconnects),
         test(paused_writes_are_rejected_after_a_failover),
     };
 

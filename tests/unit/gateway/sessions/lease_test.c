@@ -109,7 +109,7 @@ static bool is_alive(struct world *w, uint64_t session)
 
 /* ---- renewal ---- */
 
-static void a_pong_needs_a_quorum_only_in_a_session(void **state)
+static void a_ping_waits_for_a_quorum_round_only_if_the_connection_has_a_session(void **state)
 {
     struct world *w = *state;
     struct client holder, other;
@@ -143,7 +143,7 @@ static uint32_t ping_after(struct client *c, uint64_t idle_ms)
     return w->replica.spacing_ms;
 }
 
-static void only_the_ping_of_an_idle_session_is_delayed(void **state)
+static void the_quorum_round_of_a_ping_may_be_deferred_until_another_request_arrives(void **state)
 {
     struct world *w = *state;
     struct client c;
@@ -219,7 +219,7 @@ static void an_expiry_without_disk_space_is_proposed_again(void **state)
 
 /* ---- the grace period ---- */
 
-static void a_stall_extends_the_grace_period_of_clients_without_request_parking(void **state)
+static void a_stalled_write_extends_the_grace_period_only_for_older_clients(void **state)
 {
     struct world *w = *state;
     struct client released, current;
@@ -305,7 +305,8 @@ static uint64_t expiries(const struct world *w)
     return stats.sessions_silent_total;
 }
 
-static void a_disconnected_lock_holder_loses_only_registrations_until_timeout(void **state)
+static void
+a_disconnected_lock_holder_loses_its_registrations_early_but_keeps_its_lease(void **state)
 {
     struct world *w = *state;
     struct client c;
@@ -325,7 +326,7 @@ static void a_disconnected_lock_holder_loses_only_registrations_until_timeout(vo
     assert_false(is_alive(w, session));
 }
 
-static void a_session_whose_lock_release_is_in_flight_is_not_spared_from_expiry(void **state)
+static void a_disconnected_session_expires_early_if_its_last_lock_is_being_released(void **state)
 {
     struct world *w = *state;
     struct vxc_message release = message_of(VXC_KIND_LOCK_RELEASE);
@@ -399,7 +400,8 @@ static void expect_info_after(struct world *w, uint64_t ms, const char *expected
     assert_true(vxc_slice_equal(node.value, vxc_slice_of_string(expected)));
 }
 
-static void node_info_is_marked_after_a_disconnect_and_after_the_grace_period(void **state)
+static void
+node_info_gets_one_suffix_after_a_disconnect_and_another_after_the_grace_period(void **state)
 {
     struct world *w = *state;
     struct client c;
@@ -415,7 +417,8 @@ static void node_info_is_marked_after_a_disconnect_and_after_the_grace_period(vo
 }
 
 /* The client would otherwise consider itself present while the others take over its work. */
-static void a_resume_waits_for_an_in_flight_disconnect_mark_and_stops_the_next(void **state)
+static void
+a_resume_waits_while_its_node_is_flagged_disconnected_and_stops_further_flags(void **state)
 {
     struct world *w = *state;
     struct vxc_message m;
@@ -448,7 +451,7 @@ static void open_with_marks_only(struct world *w, struct client *c)
     client_expect(c, id, VXC_KIND_SESSION_REPLY, &m);
 }
 
-static void a_disconnect_mark_preserves_an_in_flight_node_info_update(void **state)
+static void flagging_a_node_as_disconnected_preserves_an_in_flight_node_info_update(void **state)
 {
     struct world *w = *state;
     struct vxc_message set = message_of(VXC_KIND_NODE_SET_INFO);
@@ -476,7 +479,7 @@ static void use_namespace(struct world *w, struct client *c, const char *name)
     client_expect(c, id, VXC_KIND_DONE_REPLY, &m);
 }
 
-static void a_disconnect_mark_uses_the_namespace_of_the_node_not_the_session(void **state)
+static void a_node_is_flagged_as_disconnected_in_its_own_namespace_not_the_sessions(void **state)
 {
     struct world *w = *state;
     struct client namesake, c;
@@ -495,7 +498,8 @@ static void a_disconnect_mark_uses_the_namespace_of_the_node_not_the_session(voi
     client_close(&namesake);
 }
 
-static void a_disconnect_mark_is_retried_on_a_full_disk_and_delays_no_expiry(void **state)
+static void
+failing_to_flag_a_disconnected_node_on_a_full_disk_does_not_delay_its_expiry(void **state)
 {
     struct world *w = *state;
     struct client c;
@@ -514,7 +518,8 @@ static void a_disconnect_mark_is_retried_on_a_full_disk_and_delays_no_expiry(voi
     assert_false(is_alive(w, session));
 }
 
-static void a_migration_is_announced_and_applies_to_open_sessions(void **state)
+static void
+a_state_format_upgrade_is_announced_to_clients_and_applies_to_open_sessions(void **state)
 {
     enum { MEMBERS = 4, UPGRADE_RETRY_MS = 5000 };
     struct world *w = world_before_migration(state);
@@ -589,7 +594,7 @@ static void a_step_down_is_announced_before_its_redirects(void **state)
 
 /* ---- retries ---- */
 
-static void a_retry_is_not_refused_while_the_original_can_commit(void **state)
+static void a_retry_on_a_full_disk_gets_busy_if_the_earlier_attempt_may_take_effect(void **state)
 {
     struct world *w = *state;
     struct vxc_message m;
@@ -617,7 +622,8 @@ static void a_retry_is_not_refused_while_the_original_can_commit(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, world_setup, world_teardown)
 
-static void a_delayed_write_neither_expires_its_session_nor_delays_deletes(void **state)
+static void
+a_write_that_waits_for_the_disk_neither_expires_its_session_nor_delays_deletes(void **state)
 {
     struct world *w = *state;
     struct vxc_message put = message_of(VXC_KIND_MAP_PUT);
@@ -650,28 +656,28 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(
-            a_delayed_write_neither_expires_its_session_nor_delays_deletes, world_setup,
-            world_teardown),
-        TEST(a_pong_needs_a_quorum_only_in_a_session),
-        TEST(only_the_ping_of_an_idle_session_is_delayed),
+            a_write_that_waits_for_the_disk_neither_expires_its_session_nor_delays_deletes,
+            world_setup, world_teardown),
+        TEST(a_ping_waits_for_a_quorum_round_only_if_the_connection_has_a_session),
+        TEST(the_quorum_round_of_a_ping_may_be_deferred_until_another_request_arrives),
         TEST(a_deposed_primary_only_redirects),
         TEST(a_ping_is_not_answered_while_the_session_expiry_is_in_flight),
         TEST(an_expiry_without_disk_space_is_proposed_again),
-        TEST(a_stall_extends_the_grace_period_of_clients_without_request_parking),
+        TEST(a_stalled_write_extends_the_grace_period_only_for_older_clients),
         TEST(a_delayed_resume_does_not_displace_a_newer_connection),
         TEST(a_resume_from_an_earlier_term_is_refused),
-        TEST(a_disconnected_lock_holder_loses_only_registrations_until_timeout),
-        TEST(a_session_whose_lock_release_is_in_flight_is_not_spared_from_expiry),
+        TEST(a_disconnected_lock_holder_loses_its_registrations_early_but_keeps_its_lease),
+        TEST(a_disconnected_session_expires_early_if_its_last_lock_is_being_released),
         TEST(a_resume_waits_for_an_in_flight_withdrawal_of_registrations),
-        TEST(node_info_is_marked_after_a_disconnect_and_after_the_grace_period),
-        TEST(a_resume_waits_for_an_in_flight_disconnect_mark_and_stops_the_next),
-        TEST(a_disconnect_mark_preserves_an_in_flight_node_info_update),
-        TEST(a_disconnect_mark_uses_the_namespace_of_the_node_not_the_session),
-        TEST(a_disconnect_mark_is_retried_on_a_full_disk_and_delays_no_expiry),
-        TEST(a_migration_is_announced_and_applies_to_open_sessions),
+        TEST(node_info_gets_one_suffix_after_a_disconnect_and_another_after_the_grace_period),
+        TEST(a_resume_waits_while_its_node_is_flagged_disconnected_and_stops_further_flags),
+        TEST(flagging_a_node_as_disconnected_preserves_an_in_flight_node_info_update),
+        TEST(a_node_is_flagged_as_disconnected_in_its_own_namespace_not_the_sessions),
+        TEST(failing_to_flag_a_disconnected_node_on_a_full_disk_does_not_delay_its_expiry),
+        TEST(a_state_format_upgrade_is_announced_to_clients_and_applies_to_open_sessions),
         TEST(a_stopping_node_starts_no_grace_period),
         TEST(a_step_down_is_announced_before_its_redirects),
-        TEST(a_retry_is_not_refused_while_the_original_can_commit),
+        TEST(a_retry_on_a_full_disk_gets_busy_if_the_earlier_attempt_may_take_effect),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -71,7 +71,7 @@ static void removing_ones_own_namespace_replies_and_then_closes_the_connection(v
     expect_closed(&admin);
 }
 
-static void a_connection_that_enters_during_the_removal_is_closed(void **state)
+static void a_connection_that_selects_a_namespace_during_its_removal_is_closed(void **state)
 {
     struct vxc_message m = message_of(VXC_KIND_USE_NAMESPACE);
     struct client admin, late;
@@ -150,7 +150,7 @@ int main(void)
         TEST(the_web_ui_creates_no_namespace),
         TEST(a_namespace_with_another_connection_cannot_be_removed),
         TEST(removing_ones_own_namespace_replies_and_then_closes_the_connection),
-        TEST(a_connection_that_enters_during_the_removal_is_closed),
+        TEST(a_connection_that_selects_a_namespace_during_its_removal_is_closed),
         TEST(a_follower_closes_connections_of_a_removed_and_recreated_namespace),
         TEST(a_retried_removal_does_not_remove_the_recreated_namespace),
     };

@@ -119,7 +119,7 @@ static void a_starting_node_waits_until_dead_nodes_have_expired(void **state)
     client_close(&fresh);
 }
 
-static void expired_nodes_have_time_to_rejoin(void **state)
+static void a_starting_node_waits_for_expired_nodes_to_rejoin_before_ephemeral_cleanup(void **state)
 {
     struct world *w = *state;
     struct client expired, rejoined, fresh;
@@ -170,7 +170,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_starting_node_waits_until_an_existing_node_proves_alive),
         TEST(a_starting_node_waits_until_dead_nodes_have_expired),
-        TEST(expired_nodes_have_time_to_rejoin),
+        TEST(a_starting_node_waits_for_expired_nodes_to_rejoin_before_ephemeral_cleanup),
         TEST(node_start_is_rejected_before_state_format_5),
     };
 

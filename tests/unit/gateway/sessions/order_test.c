@@ -117,7 +117,7 @@ static void a_client_without_the_ordering_feature_may_retry_in_any_order(void **
     client_close(&c);
 }
 
-static void ordering_is_enforced_once_the_migration_is_announced(void **state)
+static void write_order_is_enforced_once_the_client_is_notified_of_the_format_upgrade(void **state)
 {
     struct world *w = world_before_migration(state);
     struct vxc_message m = message_of(VXC_KIND_MEMBER_LIST);
@@ -151,7 +151,7 @@ int main(void)
         TEST(a_full_reply_cache_rejects_writes_until_the_client_retries_in_order),
         TEST(a_rejected_write_is_not_executed_after_a_later_one),
         TEST(a_client_without_the_ordering_feature_may_retry_in_any_order),
-        TEST(ordering_is_enforced_once_the_migration_is_announced),
+        TEST(write_order_is_enforced_once_the_client_is_notified_of_the_format_upgrade),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

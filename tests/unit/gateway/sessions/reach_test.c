@@ -113,7 +113,7 @@ static void expect_after(struct world *w, uint64_t ms, uint32_t served, uint32_t
     assert_int_equal(w->replica.stranded, stranded);
 }
 
-static void connections_of_one_process_count_as_one_stranded_client(void **state)
+static void clients_that_cannot_reach_the_primary_are_counted_once_per_process(void **state)
 {
     struct world *w = *state;
 
@@ -127,7 +127,7 @@ static void connections_of_one_process_count_as_one_stranded_client(void **state
     assert_int_equal(w->wait_ms, UINT64_MAX);
 }
 
-static void successive_short_lived_processes_count_as_one_stranded_client(void **state)
+static void disconnected_processes_no_longer_count_as_unable_to_reach_the_primary(void **state)
 {
     struct world *w = *state;
 
@@ -139,7 +139,8 @@ static void successive_short_lived_processes_count_as_one_stranded_client(void *
     expect_after(w, STEP_MS, 0, 0);
 }
 
-static void only_authenticated_reports_of_the_current_term_count_as_stranded(void **state)
+static void
+unreachable_primary_reports_count_only_if_authenticated_and_of_the_current_term(void **state)
 {
     struct world *w = *state;
 
@@ -157,7 +158,8 @@ static void only_authenticated_reports_of_the_current_term_count_as_stranded(voi
     expect_after(w, STEP_MS, 0, 0);
 }
 
-static void status_polls_and_local_or_stalled_clients_do_not_count_as_served(void **state)
+static void
+status_polls_and_local_or_stalled_clients_do_not_count_as_reaching_the_primary(void **state)
 {
     struct world *w = *state;
 
@@ -172,7 +174,7 @@ static void status_polls_and_local_or_stalled_clients_do_not_count_as_served(voi
     expect_after(w, STEP_MS, 0, 0);
 }
 
-static void idle_sessions_and_paused_writers_count_as_served(void **state)
+static void idle_sessions_and_paused_writers_count_as_clients_that_reach_the_primary(void **state)
 {
     struct world *w = *state;
 
@@ -189,14 +191,16 @@ static void idle_sessions_and_paused_writers_count_as_served(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(connections_of_one_process_count_as_one_stranded_client, setup),
-        cmocka_unit_test_setup(successive_short_lived_processes_count_as_one_stranded_client,
+        cmocka_unit_test_setup(clients_that_cannot_reach_the_primary_are_counted_once_per_process,
                                setup),
-        cmocka_unit_test_setup(only_authenticated_reports_of_the_current_term_count_as_stranded,
-                               setup),
-        cmocka_unit_test_setup(status_polls_and_local_or_stalled_clients_do_not_count_as_served,
-                               setup),
-        cmocka_unit_test_setup(idle_sessions_and_paused_writers_count_as_served, setup),
+        cmocka_unit_test_setup(
+            disconnected_processes_no_longer_count_as_unable_to_reach_the_primary, setup),
+        cmocka_unit_test_setup(
+            unreachable_primary_reports_count_only_if_authenticated_and_of_the_current_term, setup),
+        cmocka_unit_test_setup(
+            status_polls_and_local_or_stalled_clients_do_not_count_as_reaching_the_primary, setup),
+        cmocka_unit_test_setup(
+            idle_sessions_and_paused_writers_count_as_clients_that_reach_the_primary, setup),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

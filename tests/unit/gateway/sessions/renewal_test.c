@@ -189,7 +189,7 @@ static void a_renewal_overtakes_a_write_that_waits_for_the_disk(void **state)
     client_close(&released);
 }
 
-static void a_renewal_reports_only_contact_from_before_its_quorum_round(void **state)
+static void a_renewal_confirms_only_client_activity_from_before_its_quorum_round_began(void **state)
 {
     struct world *w = *state;
     const uint64_t start_ms = w->now_ms;
@@ -255,7 +255,7 @@ static void a_paused_client_expires_if_its_machine_is_unreachable(void **state)
     client_close(&c);
 }
 
-static void part_of_a_frame_counts_as_contact(void **state)
+static void bytes_of_an_incomplete_frame_keep_the_session_alive(void **state)
 {
     struct world *w = *state;
     const struct vxc_message put = put_of(VALUE_SIZE);
@@ -300,7 +300,7 @@ static void send_get(struct client *c)
     (void)client_send(c, &m);
 }
 
-static void a_request_behind_a_short_event_backlog_keeps_the_connection(void **state)
+static void a_client_whose_reply_waits_behind_a_short_event_backlog_stays_connected(void **state)
 {
     static struct client c;
 
@@ -312,7 +312,8 @@ static void a_request_behind_a_short_event_backlog_keeps_the_connection(void **s
     client_close(&c);
 }
 
-static void a_request_behind_a_long_event_backlog_causes_a_resync(void **state)
+static void
+a_client_whose_reply_waits_behind_a_long_event_backlog_is_closed_and_resynced(void **state)
 {
     struct world *w = *state;
     struct vxc_message m = message_of(VXC_KIND_SESSION_RESUME);
@@ -346,14 +347,14 @@ int main(void)
         TEST(an_idle_connection_gets_no_renewal),
         TEST(a_renewal_overtakes_events),
         TEST(a_renewal_overtakes_a_write_that_waits_for_the_disk),
-        TEST(a_renewal_reports_only_contact_from_before_its_quorum_round),
+        TEST(a_renewal_confirms_only_client_activity_from_before_its_quorum_round_began),
         TEST(a_renewal_does_not_wait_for_overdue_expiries),
         TEST(a_paused_connection_keeps_its_session_alive_for_a_limited_time),
         TEST(a_paused_client_expires_if_its_machine_is_unreachable),
-        TEST(part_of_a_frame_counts_as_contact),
+        TEST(bytes_of_an_incomplete_frame_keep_the_session_alive),
         TEST(a_client_without_renewals_keeps_its_session_while_it_reads_events),
-        TEST(a_request_behind_a_short_event_backlog_keeps_the_connection),
-        TEST(a_request_behind_a_long_event_backlog_causes_a_resync),
+        TEST(a_client_whose_reply_waits_behind_a_short_event_backlog_stays_connected),
+        TEST(a_client_whose_reply_waits_behind_a_long_event_backlog_is_closed_and_resynced),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

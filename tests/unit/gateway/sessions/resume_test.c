@@ -97,7 +97,8 @@ static void expect_expiry_in(struct world *w, uint64_t session, uint64_t ms)
 
 /* ---- kept connections ---- */
 
-static void a_connection_from_before_the_election_can_resume(void **state)
+static void
+a_connection_opened_before_the_election_can_resume_a_session_after_a_new_hello(void **state)
 {
     struct world *w = *state;
     uint64_t session;
@@ -113,7 +114,7 @@ static void a_connection_from_before_the_election_can_resume(void **state)
     client_close(&current);
 }
 
-static void a_delayed_hello_does_not_revive_an_abandoned_connection(void **state)
+static void a_connection_from_an_earlier_primary_term_cannot_resume_even_after_a_hello(void **state)
 {
     struct world *w = *state;
     uint64_t session;
@@ -129,7 +130,7 @@ static void a_delayed_hello_does_not_revive_an_abandoned_connection(void **state
     client_close(&current);
 }
 
-static void the_cluster_id_is_announced_before_the_members(void **state)
+static void after_bootstrap_a_client_is_sent_the_cluster_id_before_the_member_list(void **state)
 {
     struct world *w = *state;
     struct vxc_message m;
@@ -152,7 +153,7 @@ static void the_cluster_id_is_announced_before_the_members(void **state)
 
 /* ---- expiry ---- */
 
-static void expiry_waits_while_resumes_progress(void **state)
+static void a_new_primary_postpones_session_expiry_while_other_sessions_keep_resuming(void **state)
 {
     struct world *w = *state;
     uint64_t sessions[4];
@@ -229,10 +230,10 @@ static void only_one_authenticated_hello_per_session_postpones_expiry(void **sta
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(a_connection_from_before_the_election_can_resume),
-        TEST(a_delayed_hello_does_not_revive_an_abandoned_connection),
-        TEST(the_cluster_id_is_announced_before_the_members),
-        TEST(expiry_waits_while_resumes_progress),
+        TEST(a_connection_opened_before_the_election_can_resume_a_session_after_a_new_hello),
+        TEST(a_connection_from_an_earlier_primary_term_cannot_resume_even_after_a_hello),
+        TEST(after_bootstrap_a_client_is_sent_the_cluster_id_before_the_member_list),
+        TEST(a_new_primary_postpones_session_expiry_while_other_sessions_keep_resuming),
         TEST(only_one_authenticated_hello_per_session_postpones_expiry),
         TEST(resumes_postpone_session_expiry_only_up_to_a_limit),
         TEST(failed_and_repeated_resumes_do_not_postpone_expiry),

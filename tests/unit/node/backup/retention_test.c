@@ -145,7 +145,7 @@ static void the_last_backup_of_each_day_and_week_stays(void **state)
     assert_string_equal(apply(s), ".........x");
 }
 
-static void a_wrong_date_takes_one_daily_slot(void **state)
+static void backups_dated_by_a_wrong_clock_use_only_one_daily_retention_slot(void **state)
 {
     struct scene *s = *state;
 
@@ -178,7 +178,7 @@ static void backups_of_all_members_count_and_those_of_other_clusters_stay(void *
     assert_string_equal(apply(s), "xx.xx");
 }
 
-static void files_without_an_origin_expire_unless_the_cluster_was_restored(void **state)
+static void backups_that_record_no_source_node_expire_unless_the_cluster_was_restored(void **state)
 {
     struct scene *s = *state;
 
@@ -204,7 +204,7 @@ static void a_rolled_back_node_keeps_backups_of_both_histories(void **state)
     assert_string_equal(apply(s), "xx.xx");
 }
 
-static void a_full_directory_expires_the_next_backup_due_for_removal_early(void **state)
+static void a_full_directory_deletes_one_backup_early_only_if_that_frees_enough_space(void **state)
 {
     struct scene *s = *state;
 
@@ -281,7 +281,7 @@ static void corrupt_backups_do_not_count_toward_the_minimum(void **state)
     assert_string_equal(free_files(s, 1), ".xxxx");
 }
 
-static void overlapping_rules_need_no_further_files(void **state)
+static void the_maximum_file_count_counts_overlapping_retention_rules_once(void **state)
 {
     const struct vxc_backup_policy policy = {.keep = 24, .daily = 7, .weekly = 4};
 
@@ -299,15 +299,15 @@ int main(void)
         TEST(a_clock_that_jumps_does_not_change_the_order),
         TEST(the_backup_just_made_is_kept_among_backups_with_the_same_index),
         TEST(the_last_backup_of_each_day_and_week_stays),
-        TEST(a_wrong_date_takes_one_daily_slot),
+        TEST(backups_dated_by_a_wrong_clock_use_only_one_daily_retention_slot),
         TEST(backups_of_all_members_count_and_those_of_other_clusters_stay),
-        TEST(files_without_an_origin_expire_unless_the_cluster_was_restored),
+        TEST(backups_that_record_no_source_node_expire_unless_the_cluster_was_restored),
         TEST(a_rolled_back_node_keeps_backups_of_both_histories),
-        TEST(a_full_directory_expires_the_next_backup_due_for_removal_early),
+        TEST(a_full_directory_deletes_one_backup_early_only_if_that_frees_enough_space),
         TEST(a_full_directory_keeps_the_newest_good_backup),
         TEST(freeing_space_removes_only_as_many_old_backups_as_needed),
         TEST(corrupt_backups_do_not_count_toward_the_minimum),
-        TEST(overlapping_rules_need_no_further_files),
+        TEST(the_maximum_file_count_counts_overlapping_retention_rules_once),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

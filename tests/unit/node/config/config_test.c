@@ -181,7 +181,7 @@ static void a_boolean_ignores_letter_case(void **state)
     unlink(path);
 }
 
-static void a_kubernetes_service_variable_is_an_error_unless_the_port_is_set(void **state)
+static void a_kubernetes_url_in_the_port_variable_is_an_error_unless_overridden(void **state)
 {
     char path[32];
     (void)state;
@@ -301,7 +301,7 @@ static void a_malformed_or_unreadable_file_is_rejected_with_the_cause(void **sta
 }
 
 /* It may have been cut off. One of comments alone is somebody's will. */
-static void a_zero_length_file_is_flagged(void **state)
+static void a_zero_length_config_file_is_accepted_but_marked_as_empty(void **state)
 {
     char path[32];
 
@@ -361,7 +361,7 @@ static void the_heartbeat_must_be_at_most_half_the_election_timeout(void **state
     assert_int_equal(config.heartbeat_ms, 100);
 }
 
-static void plaintext_off_loopback_needs_its_flag_with_the_same_address(void **state)
+static void plaintext_on_a_non_loopback_host_needs_an_opt_in_flag_naming_that_host(void **state)
 {
     (void)state;
     assert_int_equal(LOAD("--host", "0.0.0.0"), VXC_EINVAL);
@@ -644,7 +644,7 @@ int main(int argc, char **argv)
                                clean_environment),
         cmocka_unit_test_setup(durations_may_have_units, clean_environment),
         cmocka_unit_test_setup(an_overridden_value_is_not_validated, clean_environment),
-        cmocka_unit_test_setup(a_kubernetes_service_variable_is_an_error_unless_the_port_is_set,
+        cmocka_unit_test_setup(a_kubernetes_url_in_the_port_variable_is_an_error_unless_overridden,
                                clean_environment),
         cmocka_unit_test_setup(memory_sizes_accept_units_and_default_to_mib, clean_environment),
         cmocka_unit_test_setup(a_file_may_have_a_bom_comments_quotes_and_mixed_line_endings,
@@ -654,7 +654,8 @@ int main(int argc, char **argv)
                                clean_environment),
         cmocka_unit_test_setup(a_malformed_or_unreadable_file_is_rejected_with_the_cause,
                                clean_environment),
-        cmocka_unit_test_setup(a_zero_length_file_is_flagged, clean_environment),
+        cmocka_unit_test_setup(a_zero_length_config_file_is_accepted_but_marked_as_empty,
+                               clean_environment),
         cmocka_unit_test_setup(text_in_utf16_is_read, clean_environment),
         cmocka_unit_test_setup(the_heartbeat_must_be_at_most_half_the_election_timeout,
                                clean_environment),
@@ -662,8 +663,9 @@ int main(int argc, char **argv)
                                clean_environment),
         cmocka_unit_test_setup(advertise_allows_a_listen_port_other_than_the_listed_one,
                                clean_environment),
-        cmocka_unit_test_setup(plaintext_off_loopback_needs_its_flag_with_the_same_address,
-                               clean_environment),
+        cmocka_unit_test_setup(
+            plaintext_on_a_non_loopback_host_needs_an_opt_in_flag_naming_that_host,
+            clean_environment),
         cmocka_unit_test_setup(a_file_can_allow_plaintext_off_loopback_but_a_variable_cannot,
                                clean_environment),
         cmocka_unit_test_setup(a_boolean_ignores_letter_case, clean_environment),

@@ -87,7 +87,7 @@ static int tear_down(void **state)
     return remove(path) != 0 || rmdir(identity.path) != 0;
 }
 
-static void the_record_survives_starts_that_store_nothing(void **state)
+static void the_time_record_survives_restarts_that_do_not_rewrite_it(void **state)
 {
     (void)state;
     assert_true(restart());
@@ -178,7 +178,7 @@ static void a_periodic_write_does_not_wait_for_the_disk(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        T(the_record_survives_starts_that_store_nothing),
+        T(the_time_record_survives_restarts_that_do_not_rewrite_it),
         T(a_start_of_an_older_release_invalidates_the_record),
         T(the_record_of_another_directory_is_ignored),
         T(a_corrupt_or_torn_record_is_ignored),

@@ -56,7 +56,7 @@ static void a_new_directory_is_private_and_records_a_clean_shutdown(void **state
     vxc_identity_close(&identity, false);
 }
 
-static void the_first_start_reserves_space_for_the_endpoint(void **state)
+static void the_first_start_reserves_disk_space_for_the_endpoint_file(void **state)
 {
     struct vxc_identity identity;
     char spare[1200];
@@ -69,7 +69,8 @@ static void the_first_start_reserves_space_for_the_endpoint(void **state)
     vxc_identity_close(&identity, false);
 }
 
-static void restart_hints_persist_and_may_be_absent_or_corrupt(void **state)
+static void
+saved_peers_port_and_founding_time_persist_and_default_if_absent_or_corrupt(void **state)
 {
     struct vxc_identity identity;
     char peers[64];
@@ -268,10 +269,11 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_new_directory_is_private_and_records_a_clean_shutdown,
                                         setup, teardown),
-        cmocka_unit_test_setup_teardown(the_first_start_reserves_space_for_the_endpoint, setup,
-                                        teardown),
-        cmocka_unit_test_setup_teardown(restart_hints_persist_and_may_be_absent_or_corrupt, setup,
-                                        teardown),
+        cmocka_unit_test_setup_teardown(the_first_start_reserves_disk_space_for_the_endpoint_file,
+                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(
+            saved_peers_port_and_founding_time_persist_and_default_if_absent_or_corrupt, setup,
+            teardown),
         cmocka_unit_test_setup_teardown(a_directory_of_another_node_is_refused_with_its_node_id,
                                         setup, teardown),
         cmocka_unit_test_setup_teardown(

@@ -63,7 +63,8 @@ static uint64_t fork_of(const struct fixture *f, const struct run *runs)
     return index;
 }
 
-static void a_log_diverges_where_it_leaves_the_last_term_kept_by_a_failover(void **state)
+static void
+lost_writes_begin_after_the_last_entry_shared_with_the_log_kept_by_a_failover(void **state)
 {
     struct fixture *f = *state;
 
@@ -74,7 +75,7 @@ static void a_log_diverges_where_it_leaves_the_last_term_kept_by_a_failover(void
     assert_int_equal(fork_of(f, RUNS({25, 5}, {30, 6})), 20);
 }
 
-static void a_log_that_is_only_behind_has_nothing_to_save(void **state)
+static void a_log_that_is_only_behind_has_no_lost_writes(void **state)
 {
     struct fixture *f = *state;
 
@@ -85,7 +86,7 @@ static void a_log_that_is_only_behind_has_nothing_to_save(void **state)
 }
 
 /* The primary of term 5 may have overwritten entries of term 4, which term 6 then committed. */
-static void a_log_without_the_last_term_kept_by_a_failover_is_saved_in_full(void **state)
+static void a_whole_log_counts_as_lost_if_it_lacks_the_last_term_that_a_failover_kept(void **state)
 {
     struct fixture *f = *state;
 
@@ -96,7 +97,7 @@ static void a_log_without_the_last_term_kept_by_a_failover_is_saved_in_full(void
 }
 
 /* Two attempts started epoch 2 after different entries, and epoch 3 continues the abandoned one. */
-static void a_log_forks_before_an_epoch_that_was_started_twice(void **state)
+static void if_two_failovers_began_the_same_epoch_lost_writes_start_before_that_epoch(void **state)
 {
     struct fixture *f = *state;
 
@@ -113,10 +114,10 @@ static void a_log_forks_before_an_epoch_that_was_started_twice(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(a_log_diverges_where_it_leaves_the_last_term_kept_by_a_failover),
-        TEST(a_log_that_is_only_behind_has_nothing_to_save),
-        TEST(a_log_without_the_last_term_kept_by_a_failover_is_saved_in_full),
-        TEST(a_log_forks_before_an_epoch_that_was_started_twice),
+        TEST(lost_writes_begin_after_the_last_entry_shared_with_the_log_kept_by_a_failover),
+        TEST(a_log_that_is_only_behind_has_no_lost_writes),
+        TEST(a_whole_log_counts_as_lost_if_it_lacks_the_last_term_that_a_failover_kept),
+        TEST(if_two_failovers_began_the_same_epoch_lost_writes_start_before_that_epoch),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -80,7 +80,7 @@ static void every_option_has_its_default_and_can_be_set_by_name(void **state)
     assert_true(count >= 26);
 }
 
-static void values_are_copied(void **state)
+static void option_values_are_copied_when_set_and_need_a_large_enough_buffer_when_read(void **state)
 {
     char value[] = "here";
 
@@ -145,7 +145,7 @@ static void the_heartbeat_follows_the_election_timeout_unless_it_is_set(void **s
     expect_invalid(vxc_node_create_from_config(config, &place.node, &err), "is more than half of");
 }
 
-static void a_variable_cannot_open_the_node_to_a_network(void **state)
+static void an_environment_variable_cannot_make_a_plaintext_node_listen_off_loopback(void **state)
 {
     (void)state;
     assert_int_equal(
@@ -202,7 +202,8 @@ static void only_vxcd_has_an_admin_port(void **state)
     assert_int_equal(vxc_node_create_from_config(config, &place.node, &err), 0);
 }
 
-static void variables_without_a_field_reach_a_node_created_from_the_struct(void **state)
+static void
+environment_variables_apply_even_if_the_options_struct_has_no_field_for_them(void **state)
 {
     static const char *const cases[][3] = {
         {"VERTX_CLUSTER_MEMORY", "memory", "256M"},
@@ -239,15 +240,15 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
         TEST(every_option_has_its_default_and_can_be_set_by_name),
-        TEST(values_are_copied),
+        TEST(option_values_are_copied_when_set_and_need_a_large_enough_buffer_when_read),
         TEST(a_failed_call_names_the_cause_and_changes_nothing),
         TEST(later_calls_override_earlier_ones),
         TEST(the_heartbeat_follows_the_election_timeout_unless_it_is_set),
-        TEST(a_variable_cannot_open_the_node_to_a_network),
+        TEST(an_environment_variable_cannot_make_a_plaintext_node_listen_off_loopback),
         TEST(a_node_outlives_its_configuration_and_logs_json),
         TEST(an_embedded_node_logs_configuration_warnings),
         TEST(only_vxcd_has_an_admin_port),
-        TEST(variables_without_a_field_reach_a_node_created_from_the_struct),
+        TEST(environment_variables_apply_even_if_the_options_struct_has_no_field_for_them),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

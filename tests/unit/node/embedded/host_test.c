@@ -117,7 +117,7 @@ static void the_wait_for_a_pending_write_can_be_canceled(void **state)
 
 /* ---- fork ---- */
 
-static void a_node_restarts_on_its_port_while_a_worker_lives(void **state)
+static void a_node_restarts_on_its_port_while_a_forked_child_is_running(void **state)
 {
     (void)state;
     spawn(&place);
@@ -130,7 +130,7 @@ static void a_node_restarts_on_its_port_while_a_worker_lives(void **state)
 }
 
 /* The host gets no chance to release anything. */
-static void the_worker_of_a_killed_host_holds_no_lock_port_or_connection(void **state)
+static void a_forked_child_of_a_killed_process_holds_no_lock_port_or_connection(void **state)
 {
     struct pollfd connection = {.events = POLLIN};
     uint16_t port;
@@ -164,7 +164,7 @@ static void the_worker_of_a_killed_host_holds_no_lock_port_or_connection(void **
     (void)close(report[0]);
 }
 
-static void a_worker_does_not_hold_the_connection_of_a_client(void **state)
+static void a_forked_child_does_not_keep_a_client_connection_open(void **state)
 {
     struct vxc_client *client;
 
@@ -178,7 +178,7 @@ static void a_worker_does_not_hold_the_connection_of_a_client(void **state)
 }
 
 /* A compaction reads this copy to its end. Two megabytes of rows keep the pipe open until then. */
-static void a_worker_does_not_hold_the_compaction_pipe(void **state)
+static void a_forked_child_does_not_keep_the_compaction_pipe_open(void **state)
 {
     static char bytes[1 << 20];
     struct vxc_compact_copy copy;
@@ -241,7 +241,7 @@ static void the_exit_handlers_of_a_child_do_not_affect_the_parent(void **state)
     vxc_client_free(client);
 }
 
-static void sigterm_for_a_worker_stops_only_the_worker(void **state)
+static void sigterm_for_a_forked_child_stops_only_the_child(void **state)
 {
     struct vxc_client *client;
     int status;
@@ -346,12 +346,12 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
-        TEST(the_worker_of_a_killed_host_holds_no_lock_port_or_connection),
-        TEST(a_node_restarts_on_its_port_while_a_worker_lives),
-        TEST(a_worker_does_not_hold_the_connection_of_a_client),
-        TEST(a_worker_does_not_hold_the_compaction_pipe),
+        TEST(a_forked_child_of_a_killed_process_holds_no_lock_port_or_connection),
+        TEST(a_node_restarts_on_its_port_while_a_forked_child_is_running),
+        TEST(a_forked_child_does_not_keep_a_client_connection_open),
+        TEST(a_forked_child_does_not_keep_the_compaction_pipe_open),
         TEST(the_exit_handlers_of_a_child_do_not_affect_the_parent),
-        TEST(sigterm_for_a_worker_stops_only_the_worker),
+        TEST(sigterm_for_a_forked_child_stops_only_the_child),
         TEST(the_wait_for_a_pending_write_can_be_canceled),
         TEST(relative_paths_of_a_node_survive_chdir),
         TEST(relative_paths_of_a_client_survive_chdir),

@@ -104,7 +104,8 @@ static void *await_ready(void *data)
     return NULL;
 }
 
-static void other_threads_are_answered_only_while_the_program_dispatches(void **state)
+static void
+readiness_checks_from_other_threads_complete_only_while_the_loop_is_dispatched(void **state)
 {
     int timeout = VXC_ETIMEOUT;
     pthread_t threads[4];
@@ -179,7 +180,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_node_is_ready_between_start_and_stop),
         TEST(the_report_names_the_failed_check),
-        TEST(other_threads_are_answered_only_while_the_program_dispatches),
+        TEST(readiness_checks_from_other_threads_complete_only_while_the_loop_is_dispatched),
         TEST(a_hanging_loop_is_reported_and_recovers),
         TEST(the_start_time_is_constant),
     };

@@ -78,7 +78,8 @@ static void a_full_disk_and_its_recovery_are_each_logged_once(void **state)
     vxc_health_free(health);
 }
 
-static void a_rejection_before_the_first_check_is_logged(void **state)
+static void
+a_write_rejected_for_space_before_the_first_health_check_is_logged_as_disk_full(void **state)
 {
     const struct vxc_health_sample sight = {
         .data = "/d", .reader_name = "", .no_space_code = VXC_ENOSPC, .no_space_total = 1};
@@ -435,7 +436,7 @@ static uint64_t paging_after(struct vxc_health *health, struct vxc_health_sample
     return vxc_health_paging_ms(health, *now_ms);
 }
 
-static void only_sustained_reads_that_displace_pages_count_as_paging(void **state)
+static void paging_is_reported_only_for_sustained_disk_reads_that_evict_cached_pages(void **state)
 {
     const struct paging_load gets = {1, 3000, 300, 0}, warm_up = {1, 3000, 300, 4096};
     const struct paging_load commits = {6, 3000, 0, 0}, slow_disk = {1, 20, 10000, 0};
@@ -462,7 +463,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_full_disk_and_its_recovery_are_each_logged_once),
-        cmocka_unit_test(a_rejection_before_the_first_check_is_logged),
+        cmocka_unit_test(
+            a_write_rejected_for_space_before_the_first_health_check_is_logged_as_disk_full),
         cmocka_unit_test(slow_flushes_and_their_recovery_are_each_logged_once),
         cmocka_unit_test(a_silent_member_is_logged_once_and_forgotten_on_removal),
         cmocka_unit_test(a_stalled_reader_that_pins_many_pages_is_logged_with_its_pid),
@@ -475,7 +477,7 @@ int main(void)
         cmocka_unit_test(a_lagging_site_is_reported_once_and_so_is_its_recovery),
         cmocka_unit_test(an_unknown_site_lag_is_reported_if_it_lasts),
         cmocka_unit_test(members_of_a_lagging_site_are_not_reported_again),
-        cmocka_unit_test(only_sustained_reads_that_displace_pages_count_as_paging),
+        cmocka_unit_test(paging_is_reported_only_for_sustained_disk_reads_that_evict_cached_pages),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -89,7 +89,8 @@ static void founders_write_their_list_in_the_order_of_ids(void **state)
     assert_true(plan.awaits_cluster);
 }
 
-static void only_a_founder_without_votes_or_data_discards_a_mismatched_log(void **state)
+static void
+a_log_with_other_founders_is_discarded_only_if_the_node_has_no_vote_or_data(void **state)
 {
     (void)state;
     list_three();
@@ -111,7 +112,7 @@ static void only_a_founder_without_votes_or_data_discards_a_mismatched_log(void 
     assert_false(vxc_founding_must_discard_storage(&f));
 }
 
-static void a_single_node_is_not_turned_into_a_member(void **state)
+static void a_single_node_directory_is_refused_with_a_founder_list_or_the_join_option(void **state)
 {
     (void)state;
     store(1, 1, ID_A);
@@ -142,7 +143,7 @@ static void a_cluster_reduced_to_one_member_restarts_with_its_old_options(void *
     }
 }
 
-static void the_pinned_id_must_match(void **state)
+static void a_pinned_cluster_id_prevents_creating_or_joining_another_cluster(void **state)
 {
     (void)state;
     options.cluster_id = ID_A;
@@ -154,7 +155,7 @@ static void the_pinned_id_must_match(void **state)
     expect(0, NULL);
 }
 
-static void a_new_single_node_is_on_probation_for_an_hour(void **state)
+static void a_single_node_with_a_secret_awaits_peers_at_startup_only_in_its_first_hour(void **state)
 {
     (void)state;
     expect(0, NULL);
@@ -189,11 +190,11 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup(name, set_up)
     const struct CMUnitTest tests[] = {
         TEST(founders_write_their_list_in_the_order_of_ids),
-        TEST(only_a_founder_without_votes_or_data_discards_a_mismatched_log),
-        TEST(a_single_node_is_not_turned_into_a_member),
+        TEST(a_log_with_other_founders_is_discarded_only_if_the_node_has_no_vote_or_data),
+        TEST(a_single_node_directory_is_refused_with_a_founder_list_or_the_join_option),
         TEST(a_cluster_reduced_to_one_member_restarts_with_its_old_options),
-        TEST(the_pinned_id_must_match),
-        TEST(a_new_single_node_is_on_probation_for_an_hour),
+        TEST(a_pinned_cluster_id_prevents_creating_or_joining_another_cluster),
+        TEST(a_single_node_with_a_secret_awaits_peers_at_startup_only_in_its_first_hour),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -40,7 +40,7 @@ static void offer(void)
     view.awaits_snapshot = true;
 }
 
-static void the_primary_is_asked_last_and_its_failure_restarts_the_replica(void **state)
+static void a_fetch_tries_same_site_peers_then_the_primary_then_restarts_the_replica(void **state)
 {
     (void)state;
     offer();
@@ -56,7 +56,8 @@ static void the_primary_is_asked_last_and_its_failure_restarts_the_replica(void 
     expect(VXC_FETCH_FAILED, VXC_INSTALLER_RESTART);
 }
 
-static void a_full_disk_delays_the_next_attempt_by_the_length_of_the_last(void **state)
+static void
+a_fetch_that_hit_a_full_disk_is_retried_after_a_delay_equal_to_its_duration(void **state)
 {
     (void)state;
     offer();
@@ -111,7 +112,7 @@ static void the_old_state_is_discarded_only_to_fit_a_same_site_snapshot(void **s
     }
 }
 
-static void a_repair_needs_another_voter(void **state)
+static void repairing_the_state_from_a_snapshot_requires_another_voter(void **state)
 {
     const struct vxc_storage_summary sole_voter = stored_with(VXC_MEMBER_VOTER, VXC_MEMBER_STANDBY);
     const struct vxc_storage_summary standby = stored_with(VXC_MEMBER_STANDBY, VXC_MEMBER_VOTER);
@@ -135,7 +136,7 @@ static void a_member_not_yet_in_its_stored_configuration_can_be_repaired(void **
     expect_fetch_from(PRIMARY);
 }
 
-static void a_repair_needs_a_snapshot_that_reaches_the_log(void **state)
+static void a_state_repair_requests_a_snapshot_that_leaves_no_gap_before_the_local_log(void **state)
 {
     struct vxc_storage_summary stored = stored_with(VXC_MEMBER_VOTER, VXC_MEMBER_VOTER);
 
@@ -148,7 +149,7 @@ static void a_repair_needs_a_snapshot_that_reaches_the_log(void **state)
 }
 
 /* The members in its log may all have been replaced while the node was down. */
-static void a_repair_asks_every_connected_peer_in_turn(void **state)
+static void a_state_repair_requests_a_snapshot_from_each_connected_peer_in_rotation(void **state)
 {
     static const uint64_t order[] = {7, 8, 9, 7};
     const struct vxc_storage_summary stored = stored_with(VXC_MEMBER_VOTER, VXC_MEMBER_VOTER);
@@ -170,14 +171,14 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup(name, set_up)
     const struct CMUnitTest tests[] = {
-        TEST(the_primary_is_asked_last_and_its_failure_restarts_the_replica),
-        TEST(a_full_disk_delays_the_next_attempt_by_the_length_of_the_last),
+        TEST(a_fetch_tries_same_site_peers_then_the_primary_then_restarts_the_replica),
+        TEST(a_fetch_that_hit_a_full_disk_is_retried_after_a_delay_equal_to_its_duration),
         TEST(a_snapshot_that_is_superseded_or_not_awaited_is_dropped),
         TEST(the_old_state_is_discarded_only_to_fit_a_same_site_snapshot),
-        TEST(a_repair_needs_another_voter),
+        TEST(repairing_the_state_from_a_snapshot_requires_another_voter),
         TEST(a_member_not_yet_in_its_stored_configuration_can_be_repaired),
-        TEST(a_repair_needs_a_snapshot_that_reaches_the_log),
-        TEST(a_repair_asks_every_connected_peer_in_turn),
+        TEST(a_state_repair_requests_a_snapshot_that_leaves_no_gap_before_the_local_log),
+        TEST(a_state_repair_requests_a_snapshot_from_each_connected_peer_in_rotation),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -179,7 +179,8 @@ static bool invariant_aborts_in(enum vxc_lifecycle_state state)
     return WIFSIGNALED(status) && WTERMSIG(status) == SIGABRT;
 }
 
-static void the_invariant_rejects_a_state_that_contradicts_the_open_parts(void **state)
+static void
+the_invariant_check_aborts_if_the_lifecycle_state_contradicts_open_components(void **state)
 {
     (void)state;
     start(&place);
@@ -197,7 +198,7 @@ int main(void)
         TEST(a_new_node_with_a_secret_awaits_peers_and_then_serves),
         TEST(timers_may_fire_during_a_long_replay),
         TEST(a_failed_start_is_final),
-        TEST(the_invariant_rejects_a_state_that_contradicts_the_open_parts),
+        TEST(the_invariant_check_aborts_if_the_lifecycle_state_contradicts_open_components),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -113,7 +113,7 @@ static void a_failed_read_is_reported_by_get(void **state)
     folder_remove(path);
 }
 
-static void trailing_bytes_keep_exactly_the_segments_from_an_entry_on(void **state)
+static void compacting_with_the_retention_size_computed_for_an_entry_keeps_it_readable(void **state)
 {
     const struct vxc_log_base base = {.index = ENTRIES, .term = 1};
     char path[PATH_SIZE];
@@ -145,7 +145,8 @@ int main(void)
         cmocka_unit_test(three_readers_cause_no_disk_read_on_the_event_loop),
         cmocka_unit_test(a_truncation_invalidates_the_read_window),
         cmocka_unit_test(a_failed_read_is_reported_by_get),
-        cmocka_unit_test(trailing_bytes_keep_exactly_the_segments_from_an_entry_on),
+        cmocka_unit_test(
+            compacting_with_the_retention_size_computed_for_an_entry_keeps_it_readable),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -169,7 +169,8 @@ static uint64_t grow(void)
     return vxc_log_space(f.log).entry_max;
 }
 
-static void the_reported_maximum_entry_fits_when_a_full_disk_stops_growth(void **state)
+static void
+entries_of_the_reported_maximum_size_fit_when_a_full_disk_stops_segment_growth(void **state)
 {
     for (int allocations = 0; allocations <= 2; allocations++) {
         allocations_left = allocations;
@@ -191,7 +192,7 @@ static void the_reported_maximum_entry_fits_when_a_full_disk_stops_growth(void *
     }
 }
 
-static void a_spare_that_cannot_grow_is_kept_on_xfs(void **state)
+static void the_spare_segment_stays_usable_if_it_cannot_grow_on_a_full_xfs_disk(void **state)
 {
     (void)state;
     assert_int_equal(stats().bytes_on_disk, 2 * FIRST);
@@ -206,7 +207,7 @@ static void a_spare_that_cannot_grow_is_kept_on_xfs(void **state)
 
 /* The first segment is dropped while a new spare is still failing to get its space. */
 /* The base record has dropped the segment, but its file has not become the spare yet. */
-static void a_restart_keeps_the_dropped_segment_that_a_full_disk_needs(void **state)
+static void a_restart_on_a_full_disk_keeps_a_compacted_segment_for_reuse(void **state)
 {
     (void)state;
     allocations_left = 0;
@@ -229,7 +230,8 @@ static void a_restart_keeps_the_dropped_segment_that_a_full_disk_needs(void **st
     }
 }
 
-static void entries_can_be_truncated_across_an_early_rotation(void **state)
+static void
+truncation_works_after_switching_to_a_larger_segment_with_an_unflushed_entry(void **state)
 {
     (void)state;
     entry_append(f.log, 1, 100);
@@ -249,10 +251,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         test(segments_that_fill_quickly_grow_to_the_limit),
         test(segments_that_fill_slowly_stay_small),
-        test(the_reported_maximum_entry_fits_when_a_full_disk_stops_growth),
-        test(a_spare_that_cannot_grow_is_kept_on_xfs),
-        test(a_restart_keeps_the_dropped_segment_that_a_full_disk_needs),
-        test(entries_can_be_truncated_across_an_early_rotation),
+        test(entries_of_the_reported_maximum_size_fit_when_a_full_disk_stops_segment_growth),
+        test(the_spare_segment_stays_usable_if_it_cannot_grow_on_a_full_xfs_disk),
+        test(a_restart_on_a_full_disk_keeps_a_compacted_segment_for_reuse),
+        test(truncation_works_after_switching_to_a_larger_segment_with_an_unflushed_entry),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

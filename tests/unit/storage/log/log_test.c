@@ -193,7 +193,7 @@ static void the_term_and_type_of_each_entry_survive_a_reopen(void **state)
     vxc_log_close(log);
 }
 
-static void the_log_descriptor_signals_until_all_entries_are_durable(void **state)
+static void polling_the_log_fd_reports_progress_until_all_entries_are_durable(void **state)
 {
     struct context *c = *state;
     struct vxc_log *log = log_open_ok(c->path, &c->options);
@@ -363,7 +363,8 @@ static void truncation_at_any_index_keeps_the_earlier_entries(void **state)
     }
 }
 
-static void compaction_drops_whole_segments_and_keeps_the_trailing_bytes(void **state)
+static void
+compaction_drops_whole_segments_but_keeps_the_requested_bytes_before_the_base(void **state)
 {
     struct context *c = *state;
     struct vxc_log *log = log_open_ok(c->path, &c->options);
@@ -471,7 +472,7 @@ static void read_only_shows_entries_and_writes_nothing(void **state)
     assert_int_equal(before.st_mtim.tv_nsec, after.st_mtim.tv_nsec);
 }
 
-static void an_idle_log_writes_one_marker(void **state)
+static void an_idle_log_records_the_durability_of_its_last_unit_exactly_once(void **state)
 {
     struct context *c = *state;
     struct vxc_log *log = log_open_ok(c->path, &c->options);
@@ -581,15 +582,15 @@ int main(void)
         BOTH(entries_are_read_back_while_others_are_written),
         BOTH(an_oversized_or_out_of_order_entry_is_rejected),
         BOTH(the_term_and_type_of_each_entry_survive_a_reopen),
-        BOTH(the_log_descriptor_signals_until_all_entries_are_durable),
+        BOTH(polling_the_log_fd_reports_progress_until_all_entries_are_durable),
         BOTH(durable_entries_survive_a_kill_at_any_moment),
         BOTH(truncated_entries_never_come_back),
         BOTH(recovery_handles_segments_emptied_by_a_truncation),
         BOTH(truncation_at_any_index_keeps_the_earlier_entries),
-        BOTH(compaction_drops_whole_segments_and_keeps_the_trailing_bytes),
+        BOTH(compaction_drops_whole_segments_but_keeps_the_requested_bytes_before_the_base),
         BOTH(reset_restarts_the_log_after_an_installed_snapshot),
         BOTH(read_only_shows_entries_and_writes_nothing),
-        BOTH(an_idle_log_writes_one_marker),
+        BOTH(an_idle_log_records_the_durability_of_its_last_unit_exactly_once),
         BOTH(bytes_after_an_index_approximates_the_remaining_log_size),
         BOTH(a_log_of_another_node_or_cluster_is_rejected),
         BOTH(memory_stays_small_over_many_entries),

@@ -57,7 +57,7 @@ static void assert_current_segment_is_awaited(struct vxc_log *log)
     assert_int_equal(close(inherited), 0);
 }
 
-static void pending_writes_to_new_and_recovered_segments_are_awaited(void **state)
+static void startup_waits_for_a_previous_process_writing_to_a_new_or_recovered_segment(void **state)
 {
     (void)state;
     for (int i = 0; i < 2; i++) {
@@ -68,7 +68,7 @@ static void pending_writes_to_new_and_recovered_segments_are_awaited(void **stat
     }
 }
 
-static void a_pending_write_to_a_recycled_segment_is_awaited(void **state)
+static void startup_waits_for_a_previous_process_writing_to_a_recycled_segment(void **state)
 {
     struct vxc_log *log = log_open_ok(path, &options);
 
@@ -81,7 +81,8 @@ static void a_pending_write_to_a_recycled_segment_is_awaited(void **state)
     assert_current_segment_is_awaited(log);
 }
 
-static void an_old_releases_pending_write_is_awaited_but_not_its_child_process(void **state)
+static void
+startup_waits_for_pending_writes_of_an_older_release_but_not_for_its_children(void **state)
 {
     struct vxc_log *log = log_open_ok(path, &options);
     const int base = dup(log->base_pair.fd[0]);
@@ -100,9 +101,9 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
-        TEST(pending_writes_to_new_and_recovered_segments_are_awaited),
-        TEST(a_pending_write_to_a_recycled_segment_is_awaited),
-        TEST(an_old_releases_pending_write_is_awaited_but_not_its_child_process),
+        TEST(startup_waits_for_a_previous_process_writing_to_a_new_or_recovered_segment),
+        TEST(startup_waits_for_a_previous_process_writing_to_a_recycled_segment),
+        TEST(startup_waits_for_pending_writes_of_an_older_release_but_not_for_its_children),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

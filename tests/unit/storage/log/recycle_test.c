@@ -144,7 +144,7 @@ static void dropped_segments_are_deleted_after_a_timeout_or_to_free_space(void *
     assert_int_equal(segment_files(c), 2);
 }
 
-static void with_a_recycle_limit_of_zero_only_the_spare_is_reused(void **state)
+static void a_recycle_limit_of_zero_deletes_all_compacted_segments_except_the_spare(void **state)
 {
     struct context *c = *state;
 
@@ -160,7 +160,7 @@ static void with_a_recycle_limit_of_zero_only_the_spare_is_reused(void **state)
     assert_int_equal(stats_of(c).recycled_total, 2);
 }
 
-static void a_crash_leaves_no_dropped_segments(void **state)
+static void recovery_after_a_crash_deletes_compacted_segments_that_awaited_reuse(void **state)
 {
     struct context *c = *state;
     char copy[PATH_SIZE];
@@ -228,7 +228,7 @@ static void a_lost_write_is_corruption_unless_it_was_the_last(void **state)
     free(bytes);
 }
 
-static void a_recycled_spare_survives_a_restart(void **state)
+static void a_recycled_spare_segment_is_left_unchanged_by_a_restart(void **state)
 {
     struct context *c = *state;
     char file[2 * PATH_SIZE];
@@ -255,7 +255,8 @@ static void a_recycled_spare_survives_a_restart(void **state)
 }
 
 /* Release 0.1.0 writes units to the spare before it is renamed, so a crash can leave them there. */
-static void units_in_the_spare_of_an_older_release_are_erased(void **state)
+static void
+entries_that_an_older_release_left_in_the_spare_segment_are_never_recovered(void **state)
 {
     struct context *c = *state;
     char copy[PATH_SIZE], file[2 * PATH_SIZE];
@@ -289,7 +290,7 @@ static void units_in_the_spare_of_an_older_release_are_erased(void **state)
     folder_remove(copy);
 }
 
-static void a_reader_keeps_its_segment_and_then_gets_a_compaction_error(void **state)
+static void a_reader_overtaken_by_compaction_finishes_its_open_segment_and_then_fails(void **state)
 {
     enum { LARGE = 1024 * 1024, LARGE_UNITS = LARGE / BLOCK - 1 }; /* beyond one read window */
     struct context *c = *state;
@@ -321,13 +322,13 @@ int main(void)
     const struct CMUnitTest tests[] = {
         test(a_steady_load_creates_no_new_files),
         test(dropped_segments_are_deleted_after_a_timeout_or_to_free_space),
-        test(with_a_recycle_limit_of_zero_only_the_spare_is_reused),
-        test(a_crash_leaves_no_dropped_segments),
+        test(a_recycle_limit_of_zero_deletes_all_compacted_segments_except_the_spare),
+        test(recovery_after_a_crash_deletes_compacted_segments_that_awaited_reuse),
         test(stale_units_in_a_recycled_segment_are_ignored_by_recovery),
         test(a_lost_write_is_corruption_unless_it_was_the_last),
-        test(a_reader_keeps_its_segment_and_then_gets_a_compaction_error),
-        test(a_recycled_spare_survives_a_restart),
-        test(units_in_the_spare_of_an_older_release_are_erased),
+        test(a_reader_overtaken_by_compaction_finishes_its_open_segment_and_then_fails),
+        test(a_recycled_spare_segment_is_left_unchanged_by_a_restart),
+        test(entries_that_an_older_release_left_in_the_spare_segment_are_never_recovered),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -134,7 +134,8 @@ static int tear_down(void **state)
 
 /* ---- tests ---- */
 
-static void the_restore_token_follows_the_clock_unless_a_known_token_is_higher(void **state)
+static void
+the_fencing_token_after_a_restore_follows_the_clock_unless_a_known_one_is_higher(void **state)
 {
     const uint64_t now = 1800000000000000;
 
@@ -193,7 +194,7 @@ static void encode_rejects_a_token_offset_outside_the_entry(void **state)
     assert_int_equal(bytes.size, 0);
 }
 
-static void only_the_first_start_renews_the_token(void **state)
+static void only_the_first_start_after_a_restore_raises_the_next_fencing_token(void **state)
 {
     const struct place *p = *state;
     const uint64_t restored = restore(p, "a", 0);
@@ -207,7 +208,8 @@ static void only_the_first_start_renews_the_token(void **state)
     assert_int_equal(token_of(p, "a"), started);
 }
 
-static void the_token_exceeds_those_of_the_state_and_of_sibling_directories(void **state)
+static void
+the_next_fencing_token_exceeds_those_of_the_snapshot_and_of_sibling_restores(void **state)
 {
     const struct place *p = *state;
     const uint64_t far = 1ull << 60;
@@ -280,11 +282,11 @@ static void a_corrupt_record_is_ignored(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(the_restore_token_follows_the_clock_unless_a_known_token_is_higher),
+        TEST(the_fencing_token_after_a_restore_follows_the_clock_unless_a_known_one_is_higher),
         TEST(every_truncation_and_bit_flip_of_the_record_is_detected),
         TEST(encode_rejects_a_token_offset_outside_the_entry),
-        TEST(only_the_first_start_renews_the_token),
-        TEST(the_token_exceeds_those_of_the_state_and_of_sibling_directories),
+        TEST(only_the_first_start_after_a_restore_raises_the_next_fencing_token),
+        TEST(the_next_fencing_token_exceeds_those_of_the_snapshot_and_of_sibling_restores),
         TEST(the_entry_is_not_rewritten_if_it_may_have_been_replicated),
         TEST(a_missing_restore_entry_is_rewritten_at_start),
         TEST(a_corrupt_record_is_ignored),

@@ -86,7 +86,7 @@ static void the_writer_stays_at_most_one_ring_buffer_ahead_of_the_reader(void **
     assert_int_equal(writer_rv, 0);
 }
 
-static void after_a_spill_the_writer_does_not_wait(void **state)
+static void after_spilling_to_a_file_the_writer_no_longer_waits_for_the_reader(void **state)
 {
     char directory[200];
 
@@ -102,7 +102,7 @@ static void after_a_spill_the_writer_does_not_wait(void **state)
     assert_int_equal(rmdir(directory), 0); /* the file has no name */
 }
 
-static void closing_wakes_the_writer_and_keeps_the_bytes(void **state)
+static void closing_cancels_a_blocked_writer_and_keeps_buffered_bytes_readable(void **state)
 {
     (void)state;
     vxc_spool_close(spool);
@@ -117,9 +117,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(
             the_writer_stays_at_most_one_ring_buffer_ahead_of_the_reader, setup, teardown),
-        cmocka_unit_test_setup_teardown(after_a_spill_the_writer_does_not_wait, setup, teardown),
-        cmocka_unit_test_setup_teardown(closing_wakes_the_writer_and_keeps_the_bytes, setup,
-                                        teardown),
+        cmocka_unit_test_setup_teardown(
+            after_spilling_to_a_file_the_writer_no_longer_waits_for_the_reader, setup, teardown),
+        cmocka_unit_test_setup_teardown(
+            closing_cancels_a_blocked_writer_and_keeps_buffered_bytes_readable, setup, teardown),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

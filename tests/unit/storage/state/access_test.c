@@ -292,7 +292,7 @@ static void scattered_pages_that_fit_in_memory_are_read_in_large_requests(void *
     expect_fast_passes();
 }
 
-static void scattered_pages_beyond_memory_cause_few_useless_reads(void **state)
+static void scanning_a_fragmented_file_larger_than_memory_reads_few_unneeded_pages(void **state)
 {
     (void)state;
     fill(SCATTERING_COMMITS);
@@ -321,7 +321,7 @@ static void a_snapshot_needs_at_most_twice_the_disk_reads_of_a_verification(void
     assert_in_range(requests_of(copy_for_snapshot), 1, 2 * start);
 }
 
-static void a_snapshot_reads_no_free_pages_between_cached_ones(void **state)
+static void a_snapshot_of_a_cached_state_does_not_read_its_free_pages_from_disk(void **state)
 {
     struct rusage now;
 
@@ -337,7 +337,8 @@ static void a_snapshot_reads_no_free_pages_between_cached_ones(void **state)
                     f.pages / 50);
 }
 
-static void a_file_that_is_read_once_keeps_only_its_end_cached(void **state)
+static void
+drop_behind_evicts_all_but_the_end_of_a_sequentially_read_file_from_the_cache(void **state)
 {
     enum { SIZE = 16 * VXC_MIB, KEPT = 4 * VXC_MIB };
     static uint8_t chunk[VXC_MIB];
@@ -447,7 +448,7 @@ static uint64_t bytes_marked_by_gets(void)
     return f.marked_bytes;
 }
 
-static void read_pages_are_marked_only_if_the_file_exceeds_the_spare_memory(void **state)
+static void gets_touch_pages_to_keep_them_cached_only_if_the_file_exceeds_spare_memory(void **state)
 {
     (void)state;
     fill(1);
@@ -510,14 +511,14 @@ int main(void)
         CASE(a_large_value_is_prefetched_for_a_get_but_not_for_a_put),
         CASE(sequential_pages_are_read_in_large_requests),
         CASE(scattered_pages_that_fit_in_memory_are_read_in_large_requests),
-        CASE(scattered_pages_beyond_memory_cause_few_useless_reads),
+        CASE(scanning_a_fragmented_file_larger_than_memory_reads_few_unneeded_pages),
         CASE(a_snapshot_needs_at_most_twice_the_disk_reads_of_a_verification),
-        CASE(a_snapshot_reads_no_free_pages_between_cached_ones),
-        CASE(a_file_that_is_read_once_keeps_only_its_end_cached),
+        CASE(a_snapshot_of_a_cached_state_does_not_read_its_free_pages_from_disk),
+        CASE(drop_behind_evicts_all_but_the_end_of_a_sequentially_read_file_from_the_cache),
         CASE(a_full_scan_without_spare_memory_leaves_the_page_cache_as_before),
         CASE(a_page_prefetched_for_one_use_does_not_stay_cached),
         CASE(a_verification_warms_the_page_cache_up_to_the_spare_memory),
-        CASE(read_pages_are_marked_only_if_the_file_exceeds_the_spare_memory),
+        CASE(gets_touch_pages_to_keep_them_cached_only_if_the_file_exceeds_spare_memory),
         CASE(only_the_current_version_of_rewritten_rows_stays_cached),
     };
 

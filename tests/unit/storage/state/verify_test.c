@@ -356,7 +356,7 @@ static void wrong_object_digests_do_not_cancel_out(void **state)
 }
 
 /* No checksum covers a separator, and lookups would miss the rows beside it. */
-static void a_separator_that_is_off_by_one_is_detected(void **state)
+static void a_btree_separator_key_that_is_off_by_one_is_reported_as_corruption(void **state)
 {
     enum { FLAGS_AT = 10, BRANCH = 1, SECOND_NODE_AT = 18, KEY_AT = 8 };
     struct vxc_error err;
@@ -413,7 +413,7 @@ int main(void)
         cmocka_unit_test(a_missing_empty_or_foreign_data_file_fails_verify_and_open),
         cmocka_unit_test(a_state_digest_that_does_not_match_the_rows_is_detected),
         cmocka_unit_test(wrong_object_digests_do_not_cancel_out),
-        cmocka_unit_test(a_separator_that_is_off_by_one_is_detected),
+        cmocka_unit_test(a_btree_separator_key_that_is_off_by_one_is_reported_as_corruption),
         cmocka_unit_test(a_killed_verification_is_not_corruption),
         cmocka_unit_test(corruption_is_reported_or_harmless_and_never_crashes_the_process),
     };

@@ -133,7 +133,7 @@ static void each_entry_kind_accepts_only_its_own_fields(void **state)
     }
 }
 
-static void punctuation_is_limited_outside_strings_only(void **state)
+static void the_json_complexity_limit_counts_only_punctuation_outside_strings(void **state)
 {
     uint8_t line[VXC_ENTRY_LINE_PUNCTUATION_MAX + 4];
 
@@ -153,7 +153,7 @@ int main(void)
         cmocka_unit_test(a_ttl_may_be_null_a_whole_float_or_the_largest_integer),
         cmocka_unit_test(the_error_for_an_invalid_line_names_the_cause),
         cmocka_unit_test(each_entry_kind_accepts_only_its_own_fields),
-        cmocka_unit_test(punctuation_is_limited_outside_strings_only),
+        cmocka_unit_test(the_json_complexity_limit_counts_only_punctuation_outside_strings),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -67,7 +67,8 @@ static void never_finish_install(void *data, uint64_t peer, const struct vxc_log
     (void)base;
 }
 
-static void the_most_recent_log_is_kept_and_the_old_site_stays_in_its_epoch(void **state)
+static void
+failover_adopts_the_newest_standby_log_and_the_old_primary_keeps_its_old_term(void **state)
 {
     struct cluster c;
     uint64_t kept;
@@ -345,7 +346,8 @@ static void a_failover_that_elected_no_primary_can_be_repeated(void **state)
     cluster_destroy(&c);
 }
 
-static void a_completed_failover_is_not_repeated_without_a_quorum(void **state)
+static void
+a_completed_failover_cannot_be_repeated_even_after_the_site_loses_its_quorum(void **state)
 {
     struct cluster c;
 
@@ -371,7 +373,8 @@ static void promise_next_epoch(struct cluster *c, uint64_t id)
     assert_true(status_of(c, id).failover_incomplete);
 }
 
-static void any_member_repeats_a_failover_that_has_cost_the_site_its_quorum(void **state)
+static void
+a_failover_can_be_rerun_once_an_unfinished_one_has_fenced_a_majority_of_the_site(void **state)
 {
     struct cluster c;
 
@@ -520,7 +523,7 @@ static void rival_primaries_of_separate_failovers_reject_each_others_messages(vo
 
 /* A coordinator with an outdated configuration can ask a sole voter of its own site. That node
  * would elect itself, and lead the new epoch without the failover command. */
-static void a_sole_voter_refuses_to_promise_a_new_epoch(void **state)
+static void a_sole_voter_refuses_a_failover_coordinators_request_to_enter_a_new_epoch(void **state)
 {
     struct vxc_peer_message message = {
         .type = VXC_PEER_FAILOVER_POLL,
@@ -618,7 +621,7 @@ static void a_coordinator_with_a_full_disk_completes_the_failover(void **state)
 }
 
 /* The snapshot of epoch 2 would overwrite the writes that node 3 acknowledges in epoch 3. */
-static void a_diverged_member_abandons_its_snapshot_in_a_new_failover(void **state)
+static void a_diverged_member_cancels_its_pending_snapshot_install_when_it_fails_over(void **state)
 {
     struct cluster c;
 
@@ -647,7 +650,8 @@ static void a_diverged_member_abandons_its_snapshot_in_a_new_failover(void **sta
 }
 
 /* A diverged member does not respond, and a primary that needs it for its quorum steps down. */
-static void a_member_that_awaits_a_snapshot_has_not_diverged(void **state)
+static void
+a_member_awaiting_a_snapshot_counts_as_diverged_only_once_a_newer_epoch_begins(void **state)
 {
     const struct vxc_configuration voters = {
         .count = 2,
@@ -688,7 +692,7 @@ static void a_member_that_awaits_a_snapshot_has_not_diverged(void **state)
     cluster_destroy(&c);
 }
 
-static void the_lag_of_an_older_epoch_is_discarded(void **state)
+static void replication_lag_becomes_unknown_when_a_standby_learns_of_a_newer_epoch(void **state)
 {
     struct vxc_slice value;
     struct cluster c;
@@ -760,7 +764,8 @@ static void a_member_that_missed_a_switchover_can_fail_back(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_most_recent_log_is_kept_and_the_old_site_stays_in_its_epoch),
+        cmocka_unit_test(
+            failover_adopts_the_newest_standby_log_and_the_old_primary_keeps_its_old_term),
         cmocka_unit_test(a_newer_log_in_another_site_is_adopted),
         cmocka_unit_test(the_log_of_a_reachable_old_voter_is_adopted),
         cmocka_unit_test(the_log_of_a_newer_epoch_is_adopted),
@@ -770,23 +775,26 @@ int main(void)
         cmocka_unit_test(of_two_concurrent_failovers_one_is_refused),
         cmocka_unit_test(an_interrupted_failover_is_repeated_in_the_same_epoch),
         cmocka_unit_test(a_failover_that_elected_no_primary_can_be_repeated),
-        cmocka_unit_test(a_completed_failover_is_not_repeated_without_a_quorum),
-        cmocka_unit_test(any_member_repeats_a_failover_that_has_cost_the_site_its_quorum),
+        cmocka_unit_test(
+            a_completed_failover_cannot_be_repeated_even_after_the_site_loses_its_quorum),
+        cmocka_unit_test(
+            a_failover_can_be_rerun_once_an_unfinished_one_has_fenced_a_majority_of_the_site),
         cmocka_unit_test(a_member_that_returns_late_does_not_disrupt_the_failover),
         cmocka_unit_test(a_failover_is_refused_if_another_completed_unnoticed),
         cmocka_unit_test(a_member_with_the_new_term_but_no_new_entry_cannot_fail_over),
         cmocka_unit_test(a_coordinator_that_learns_of_a_newer_epoch_gives_up),
         cmocka_unit_test(rival_primaries_of_separate_failovers_reject_each_others_messages),
-        cmocka_unit_test(a_sole_voter_refuses_to_promise_a_new_epoch),
+        cmocka_unit_test(a_sole_voter_refuses_a_failover_coordinators_request_to_enter_a_new_epoch),
         cmocka_unit_test(a_sole_voter_is_fenced_by_a_newer_epoch),
         cmocka_unit_test(the_first_entry_of_an_epoch_is_retried_on_a_full_disk),
         cmocka_unit_test(guard_g14_commits_only_what_a_sole_voter_has_stored),
         cmocka_unit_test(a_coordinator_with_a_full_disk_completes_the_failover),
-        cmocka_unit_test(a_diverged_member_abandons_its_snapshot_in_a_new_failover),
+        cmocka_unit_test(a_diverged_member_cancels_its_pending_snapshot_install_when_it_fails_over),
         cmocka_unit_test(a_member_that_missed_a_switchover_can_fail_back),
-        cmocka_unit_test(a_member_that_awaits_a_snapshot_has_not_diverged),
+        cmocka_unit_test(
+            a_member_awaiting_a_snapshot_counts_as_diverged_only_once_a_newer_epoch_begins),
         cmocka_unit_test(the_reported_data_loss_is_the_lag_of_the_adopted_log),
-        cmocka_unit_test(the_lag_of_an_older_epoch_is_discarded),
+        cmocka_unit_test(replication_lag_becomes_unknown_when_a_standby_learns_of_a_newer_epoch),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -147,7 +147,7 @@ static void a_standby_beyond_the_retention_limit_needs_a_snapshot(void **state)
     cluster_destroy(&c);
 }
 
-static void nothing_is_retained_for_a_local_member_if_a_snapshot_is_smaller(void **state)
+static void no_log_is_retained_for_an_absent_same_site_member_if_a_snapshot_is_smaller(void **state)
 {
     struct cluster c;
 
@@ -205,7 +205,7 @@ static void restart_voters(struct cluster *c)
     }
 }
 
-static void the_log_size_that_decides_retention_survives_a_restart(void **state)
+static void the_byte_count_of_log_entries_used_for_retention_survives_a_restart(void **state)
 {
     struct cluster c;
 
@@ -311,7 +311,7 @@ static void retention_yields_to_a_full_disk_before_a_write_is_refused(void **sta
     cluster_destroy(&c);
 }
 
-static void the_log_held_for_a_snapshot_counts_toward_the_limit(void **state)
+static void the_log_held_for_a_snapshot_counts_toward_the_retention_limit(void **state)
 {
     struct cluster c;
     struct vxc_replica *replica;
@@ -446,7 +446,8 @@ static struct vxc_replica *begin_transfer(struct cluster *c, const char *site, u
     return replica;
 }
 
-static void a_remote_transferee_is_announced_once_it_has_the_whole_log(void **state)
+static void
+clients_are_redirected_to_a_remote_transfer_target_once_it_has_the_whole_log(void **state)
 {
     const struct vxc_command checkpoint = {.op = VXC_OP_CHECKPOINT};
     struct cluster c;
@@ -469,7 +470,7 @@ static void a_remote_transferee_is_announced_once_it_has_the_whole_log(void **st
     cluster_destroy(&c);
 }
 
-static void a_local_transferee_is_not_announced_in_advance(void **state)
+static void clients_are_not_redirected_early_to_a_transfer_target_in_the_same_site(void **state)
 {
     struct cluster c;
     uint64_t heir;
@@ -490,19 +491,21 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_log_is_retained_across_restarts_and_terms),
         cmocka_unit_test(a_standby_beyond_the_retention_limit_needs_a_snapshot),
-        cmocka_unit_test(nothing_is_retained_for_a_local_member_if_a_snapshot_is_smaller),
+        cmocka_unit_test(
+            no_log_is_retained_for_an_absent_same_site_member_if_a_snapshot_is_smaller),
         cmocka_unit_test(an_absent_member_catches_up_from_the_log_across_elections),
-        cmocka_unit_test(the_log_size_that_decides_retention_survives_a_restart),
+        cmocka_unit_test(the_byte_count_of_log_entries_used_for_retention_survives_a_restart),
         cmocka_unit_test(every_member_retains_the_log_since_the_last_backup),
         cmocka_unit_test(retained_log_is_released_if_a_backup_or_snapshot_needs_space),
         cmocka_unit_test(retention_yields_to_a_full_disk_before_a_write_is_refused),
-        cmocka_unit_test(the_log_held_for_a_snapshot_counts_toward_the_limit),
+        cmocka_unit_test(the_log_held_for_a_snapshot_counts_toward_the_retention_limit),
         cmocka_unit_test(appends_to_a_remote_site_are_batched),
         cmocka_unit_test(lost_entries_are_sent_again_once),
         cmocka_unit_test(a_new_primary_probes_without_entries),
         cmocka_unit_test(a_standby_without_space_gets_only_heartbeats),
-        cmocka_unit_test(a_remote_transferee_is_announced_once_it_has_the_whole_log),
-        cmocka_unit_test(a_local_transferee_is_not_announced_in_advance),
+        cmocka_unit_test(
+            clients_are_redirected_to_a_remote_transfer_target_once_it_has_the_whole_log),
+        cmocka_unit_test(clients_are_not_redirected_early_to_a_transfer_target_in_the_same_site),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

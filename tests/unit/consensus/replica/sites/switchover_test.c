@@ -42,7 +42,8 @@ static void guard_g10_keeps_sending_to_a_standby_that_is_briefly_silent(void **s
     cluster_destroy(&c);
 }
 
-static void a_switchover_is_refused_before_it_changes_anything(void **state)
+static void
+a_switchover_to_an_unknown_or_partly_unreachable_site_fails_without_changes(void **state)
 {
     struct vxc_switchover_step step;
     struct cluster c;
@@ -60,7 +61,7 @@ static void a_switchover_is_refused_before_it_changes_anything(void **state)
 }
 
 /* If only the demoted node had the last configuration, neither node could be elected. */
-static void the_last_voter_survives_a_crash_in_the_last_step(void **state)
+static void a_switchover_completes_after_the_new_sole_voter_crashes_in_the_last_step(void **state)
 {
     struct vxc_switchover_step step = {.remaining = 1};
     struct cluster c;
@@ -92,8 +93,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_lag_grows_without_contact_even_when_idle),
         cmocka_unit_test(guard_g10_keeps_sending_to_a_standby_that_is_briefly_silent),
-        cmocka_unit_test(a_switchover_is_refused_before_it_changes_anything),
-        cmocka_unit_test(the_last_voter_survives_a_crash_in_the_last_step),
+        cmocka_unit_test(
+            a_switchover_to_an_unknown_or_partly_unreachable_site_fails_without_changes),
+        cmocka_unit_test(a_switchover_completes_after_the_new_sole_voter_crashes_in_the_last_step),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

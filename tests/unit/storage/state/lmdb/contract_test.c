@@ -96,7 +96,7 @@ static void every_page_is_used_or_free(void **state)
     }
 }
 
-static void the_longest_run_spans_records_and_is_what_lmdb_can_allocate(void **state)
+static void the_computed_longest_run_of_free_pages_matches_what_lmdb_can_allocate(void **state)
 {
     enum { VALUES = 10, PAGES = 20 };
     uint64_t run, pages;
@@ -254,7 +254,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         CASE(every_page_is_used_or_free),
-        CASE(the_longest_run_spans_records_and_is_what_lmdb_can_allocate),
+        CASE(the_computed_longest_run_of_free_pages_matches_what_lmdb_can_allocate),
         CASE(pages_freed_after_a_read_began_are_pinned),
         CASE(a_large_value_takes_the_predicted_pages),
         CASE(a_commit_overwrites_the_predicted_meta_page),

@@ -40,13 +40,13 @@ static uint64_t mapped_bytes(const char *kernel, uint64_t file_size, uint64_t ma
     return info.me_mapsize;
 }
 
-static void linux_gets_the_whole_map(void **state)
+static void on_linux_the_full_lmdb_map_size_is_mapped(void **state)
 {
     (void)state;
     assert_int_equal(mapped_bytes(linux_version, GIB, VXC_LMDB_MAP_SIZE), VXC_LMDB_MAP_SIZE);
 }
 
-static void gvisor_gets_a_small_map_that_follows_the_file(void **state)
+static void on_gvisor_the_lmdb_map_is_smaller_and_scales_with_the_file_size(void **state)
 {
     (void)state;
     assert_int_equal(mapped_bytes(gvisor_version, GIB, VXC_LMDB_MAP_SIZE), 16 * GIB);
@@ -57,8 +57,8 @@ static void gvisor_gets_a_small_map_that_follows_the_file(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(linux_gets_the_whole_map),
-        cmocka_unit_test(gvisor_gets_a_small_map_that_follows_the_file),
+        cmocka_unit_test(on_linux_the_full_lmdb_map_size_is_mapped),
+        cmocka_unit_test(on_gvisor_the_lmdb_map_is_smaller_and_scales_with_the_file_size),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -222,7 +222,8 @@ static void the_last_close_leaves_the_mutexes_usable(void **state)
     }
 }
 
-static void a_reader_opens_after_a_program_that_destroyed_the_mutexes_exits(void **state)
+static void
+a_read_only_open_succeeds_after_an_exiting_process_destroyed_the_lmdb_mutexes(void **state)
 {
     (void)state;
     f.exiting_tool = start_tool(DESTROYS_MUTEX);
@@ -242,7 +243,8 @@ static void the_lock_file_is_kept_while_an_ordinary_reader_uses_it(void **state)
     kill_tool(tool);
 }
 
-static void a_lock_file_that_missed_commits_is_replaced(void **state)
+static void
+a_lock_file_with_an_outdated_transaction_id_is_replaced_and_no_commit_is_lost(void **state)
 {
     uint64_t digest;
     pid_t tool;
@@ -279,7 +281,7 @@ static void the_lock_file_of_another_writer_is_never_replaced(void **state)
     kill_tool(reader);
 }
 
-static void a_blocked_commit_continues_when_the_holder_dies(void **state)
+static void a_blocked_commit_continues_when_the_process_holding_the_writer_mutex_dies(void **state)
 {
     (void)state;
     kill_tool(block_a_commit());
@@ -348,7 +350,8 @@ static void add_reader_lock(int holder, dev_t device, ino_t inode)
                    minor(device), (uintmax_t)inode);
 }
 
-static void a_reader_lock_on_the_same_device_is_preferred(void **state)
+static void
+the_reader_pid_lookup_prefers_a_file_lock_on_the_same_device_as_the_lock_file(void **state)
 {
     struct stat st;
 
@@ -371,15 +374,15 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         CASE(an_unusable_lock_file_fails_a_reader_and_is_replaced_by_a_writer),
         CASE(the_last_close_leaves_the_mutexes_usable),
-        CASE(a_reader_opens_after_a_program_that_destroyed_the_mutexes_exits),
+        CASE(a_read_only_open_succeeds_after_an_exiting_process_destroyed_the_lmdb_mutexes),
         CASE(the_lock_file_is_kept_while_an_ordinary_reader_uses_it),
-        CASE(a_lock_file_that_missed_commits_is_replaced),
+        CASE(a_lock_file_with_an_outdated_transaction_id_is_replaced_and_no_commit_is_lost),
         CASE(the_lock_file_of_another_writer_is_never_replaced),
-        CASE(a_blocked_commit_continues_when_the_holder_dies),
+        CASE(a_blocked_commit_continues_when_the_process_holding_the_writer_mutex_dies),
         CASE(a_blocked_commit_does_not_prevent_a_sync),
         CASE(a_blocked_commit_does_not_prevent_closing),
         CASE(a_held_reader_mutex_fails_copies_but_not_commits_or_reads),
-        CASE(a_reader_lock_on_the_same_device_is_preferred),
+        CASE(the_reader_pid_lookup_prefers_a_file_lock_on_the_same_device_as_the_lock_file),
     };
 
     return argc == 3 ? run_tool(argv[1], strtoul(argv[2], NULL, 10))

@@ -337,7 +337,7 @@ static void a_free_list_with_branch_pages_is_accepted(void **state)
     }
 }
 
-static void a_file_that_lacks_most_of_its_free_pages_is_accepted(void **state)
+static void a_file_whose_free_pages_lie_mostly_beyond_its_end_passes_the_page_check(void **state)
 {
     struct vxc_pages_meta meta;
     struct workload w;
@@ -355,7 +355,7 @@ static void a_file_that_lacks_most_of_its_free_pages_is_accepted(void **state)
     deinit(&w);
 }
 
-static void a_copy_made_without_a_directory_is_accepted(void **state)
+static void a_compacted_lmdb_copy_made_with_mdb_nosubdir_passes_the_page_check(void **state)
 {
     struct workload w;
 
@@ -365,7 +365,7 @@ static void a_copy_made_without_a_directory_is_accepted(void **state)
     deinit(&w);
 }
 
-static void only_the_true_length_of_an_overflow_run_is_accepted(void **state)
+static void a_wrong_page_count_in_an_overflow_page_header_is_reported_as_corruption(void **state)
 {
     enum { PAGE = 4096, RUN = 4, FLAGS_AT = 10, LENGTH_AT = 12, OVERFLOW = 4 };
     static const uint32_t lengths[] = {0, 1, 2, RUN - 1, RUN, RUN + 1, UINT32_MAX};
@@ -402,9 +402,9 @@ int main(void)
         cmocka_unit_test(files_of_random_workloads_are_accepted),
         cmocka_unit_test(a_large_free_list_that_shrinks_is_accepted),
         cmocka_unit_test(a_free_list_with_branch_pages_is_accepted),
-        cmocka_unit_test(a_file_that_lacks_most_of_its_free_pages_is_accepted),
-        cmocka_unit_test(a_copy_made_without_a_directory_is_accepted),
-        cmocka_unit_test(only_the_true_length_of_an_overflow_run_is_accepted),
+        cmocka_unit_test(a_file_whose_free_pages_lie_mostly_beyond_its_end_passes_the_page_check),
+        cmocka_unit_test(a_compacted_lmdb_copy_made_with_mdb_nosubdir_passes_the_page_check),
+        cmocka_unit_test(a_wrong_page_count_in_an_overflow_page_header_is_reported_as_corruption),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -299,7 +299,7 @@ static void a_file_with_an_active_reader_is_not_compacted(void **state)
 }
 
 /* The copy would take disk space and time, and could not replace the file. */
-static void a_file_that_a_snapshot_pins_is_not_copied(void **state)
+static void compaction_is_skipped_while_a_snapshot_reads_the_file(void **state)
 {
     struct vxc_store_copy copy;
     struct fixture f;
@@ -566,7 +566,7 @@ int main(void)
         cmocka_unit_test(holes_too_small_for_large_values_are_compacted_away),
         cmocka_unit_test(the_storage_thread_unmaps_the_state_before_it_is_reopened),
         cmocka_unit_test(a_file_with_an_active_reader_is_not_compacted),
-        cmocka_unit_test(a_file_that_a_snapshot_pins_is_not_copied),
+        cmocka_unit_test(compaction_is_skipped_while_a_snapshot_reads_the_file),
         cmocka_unit_test(a_lock_file_left_from_the_uncompacted_file_is_not_trusted),
         cmocka_unit_test(a_kill_at_any_step_of_a_compaction_at_open_loses_nothing),
         cmocka_unit_test(a_kill_at_any_step_of_an_idle_compaction_loses_nothing),

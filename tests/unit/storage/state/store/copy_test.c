@@ -267,7 +267,7 @@ static void a_copy_of_an_emptied_file_is_small(void **state)
 }
 
 /* LMDB itself has to find and change rows through the shortened separators. */
-static void a_copy_behaves_like_its_source(void **state)
+static void the_same_writes_give_a_copy_and_its_source_the_same_digest(void **state)
 {
     (void)state;
     init(4096);
@@ -291,7 +291,7 @@ static void a_copy_behaves_like_its_source(void **state)
     deinit();
 }
 
-static void the_copy_is_identical_for_any_read_size_and_without_the_mapping(void **state)
+static void the_copy_is_identical_for_any_read_size_with_or_without_mmap(void **state)
 {
     struct vxc_buffer first;
 
@@ -318,7 +318,7 @@ static int commit_meanwhile(void *data, uint64_t bytes, struct vxc_error *err)
     return 0;
 }
 
-static void commits_during_both_passes_do_not_reach_the_copy(void **state)
+static void commits_made_while_a_copy_is_verified_or_read_do_not_appear_in_the_copy(void **state)
 {
     struct vxc_store_copy copy;
 
@@ -436,9 +436,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_copy_has_all_rows_and_nothing_else),
         cmocka_unit_test(a_copy_of_an_emptied_file_is_small),
-        cmocka_unit_test(a_copy_behaves_like_its_source),
-        cmocka_unit_test(the_copy_is_identical_for_any_read_size_and_without_the_mapping),
-        cmocka_unit_test(commits_during_both_passes_do_not_reach_the_copy),
+        cmocka_unit_test(the_same_writes_give_a_copy_and_its_source_the_same_digest),
+        cmocka_unit_test(the_copy_is_identical_for_any_read_size_with_or_without_mmap),
+        cmocka_unit_test(commits_made_while_a_copy_is_verified_or_read_do_not_appear_in_the_copy),
         cmocka_unit_test(the_verification_can_be_canceled_after_each_step),
         cmocka_unit_test(corruption_fails_the_copy),
         cmocka_unit_test(corruption_after_the_verification_fails_the_copy),

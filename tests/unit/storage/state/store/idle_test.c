@@ -68,7 +68,8 @@ static void an_unused_store_checks_for_dead_readers(void **state)
 }
 
 /* The check writes to lock.mdb, which raises SIGBUS if such a file system is full. */
-static void a_thread_can_handle_sigbus_on_a_copy_on_write_file_system(void **state)
+static void
+the_dead_reader_check_runs_with_sigbus_unblocked_on_a_copy_on_write_file_system(void **state)
 {
     (void)state;
     is_copy_on_write = true;
@@ -81,7 +82,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_unused_store_checks_for_dead_readers),
-        cmocka_unit_test(a_thread_can_handle_sigbus_on_a_copy_on_write_file_system),
+        cmocka_unit_test(
+            the_dead_reader_check_runs_with_sigbus_unblocked_on_a_copy_on_write_file_system),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

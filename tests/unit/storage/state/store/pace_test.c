@@ -125,7 +125,7 @@ static void pages_are_written_in_small_slices_with_pauses(void **state)
     assert_int_equal(clock_us, f.slices * 1000);
 }
 
-static void pacing_applies_to_one_commit(void **state)
+static void the_commit_after_a_paced_one_is_not_paced(void **state)
 {
     (void)state;
     commit_paced(ROWS);
@@ -147,7 +147,7 @@ static void the_pauses_of_a_large_commit_end_at_the_pacing_time_limit(void **sta
     assert_int_equal(clock_us, VXC_COMMIT_PACE_MS_MAX * 1000);
 }
 
-static void slicing_on_a_slow_disk_ends_at_the_pacing_time_limit(void **state)
+static void a_commit_on_a_slow_disk_stops_writing_in_slices_at_the_pacing_time_limit(void **state)
 {
     (void)state;
     f.slice_us = 50000;
@@ -155,7 +155,7 @@ static void slicing_on_a_slow_disk_ends_at_the_pacing_time_limit(void **state)
     assert_int_equal(f.slices * f.slice_us, VXC_COMMIT_PACE_MS_MAX * 1000);
 }
 
-static void hurrying_ends_the_pacing(void **state)
+static void a_request_to_hurry_makes_a_paced_commit_finish_without_further_slices(void **state)
 {
     (void)state;
     f.event = HURRY;
@@ -178,11 +178,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         CASE(pages_are_written_in_small_slices_with_pauses),
-        CASE(pacing_applies_to_one_commit),
+        CASE(the_commit_after_a_paced_one_is_not_paced),
         CASE(a_few_rows_are_not_paced),
         CASE(the_pauses_of_a_large_commit_end_at_the_pacing_time_limit),
-        CASE(slicing_on_a_slow_disk_ends_at_the_pacing_time_limit),
-        CASE(hurrying_ends_the_pacing),
+        CASE(a_commit_on_a_slow_disk_stops_writing_in_slices_at_the_pacing_time_limit),
+        CASE(a_request_to_hurry_makes_a_paced_commit_finish_without_further_slices),
         CASE(a_commit_that_lacks_space_is_retried_without_pacing),
     };
 

@@ -138,7 +138,7 @@ static void an_emptied_state_on_a_full_disk_is_compacted_when_idle(void **state)
     expect_compaction(4096, false);
 }
 
-static void the_page_size_is_that_of_the_file(void **state)
+static void the_store_reports_the_page_size_that_its_file_was_created_with(void **state)
 {
     (void)state;
     for (size_t i = 0; i < PAGE_SIZES; i++) {
@@ -161,7 +161,7 @@ static int unshare_mounts(void **state)
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_page_size_is_that_of_the_file),
+        cmocka_unit_test(the_store_reports_the_page_size_that_its_file_was_created_with),
     };
     const struct CMUnitTest system_tests[] = {
         cmocka_unit_test(pages_freed_by_several_commits_form_one_contiguous_run),

@@ -145,7 +145,7 @@ static void page_buffers_stay_within_their_limit_at_each_page_size(void **state)
     }
 }
 
-static void overwrites_spill_according_to_the_pages_they_dirty(void **state)
+static void overwrites_spill_dirty_pages_near_the_buffer_limit_and_not_much_earlier(void **state)
 {
     static const struct {
         size_t stride, value_size;
@@ -184,7 +184,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(most_pages_are_spilled_early_but_visible_only_after_the_commit),
-        cmocka_unit_test(overwrites_spill_according_to_the_pages_they_dirty),
+        cmocka_unit_test(overwrites_spill_dirty_pages_near_the_buffer_limit_and_not_much_earlier),
         cmocka_unit_test(page_buffers_stay_within_their_limit_at_each_page_size),
     };
 

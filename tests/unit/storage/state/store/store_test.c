@@ -392,7 +392,7 @@ static void close_does_not_wait_for_a_commit_that_has_no_space(void **state)
     deinit(&f);
 }
 
-static void a_full_lmdb_map_is_reported_and_the_table_can_be_freed(void **state)
+static void a_full_lmdb_map_is_reported_as_no_space_and_does_not_block_teardown(void **state)
 {
     struct vxc_store_meta meta = {.applied_index = 5};
     struct vxc_store_stats stats;
@@ -770,7 +770,7 @@ int main(void)
         cmocka_unit_test(a_sync_reports_the_synced_index),
         cmocka_unit_test(a_commit_on_a_full_disk_is_retried_until_space_is_available),
         cmocka_unit_test(close_does_not_wait_for_a_commit_that_has_no_space),
-        cmocka_unit_test(a_full_lmdb_map_is_reported_and_the_table_can_be_freed),
+        cmocka_unit_test(a_full_lmdb_map_is_reported_as_no_space_and_does_not_block_teardown),
         cmocka_unit_test(no_space_for_the_first_files_is_an_error_and_leaves_nothing_behind),
         cmocka_unit_test(descriptors_are_closed_on_exec),
         cmocka_unit_test(

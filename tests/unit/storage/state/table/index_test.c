@@ -99,7 +99,7 @@ static void rows_are_found_while_the_index_grows_and_shrinks(void **state)
 }
 
 /* Removals must not leave marks that make lookups longer or end them too early. */
-static void a_sliding_window_of_keys_keeps_its_size(void **state)
+static void the_index_does_not_grow_when_old_keys_are_removed_as_new_ones_are_inserted(void **state)
 {
     enum { WINDOW = 40000 };
 
@@ -145,7 +145,7 @@ static void a_cycle_of_sweeps_visits_every_row_once(void **state)
     }
 }
 
-static void a_row_fits_its_value_with_little_waste(void **state)
+static void a_row_allocation_is_only_slightly_larger_than_its_key_and_value(void **state)
 {
     const uint8_t plain[32] = {[7] = 1, [15] = 1};
     struct vxc_packed_key buffer;
@@ -169,9 +169,9 @@ int main(void)
 #define test(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
         test(rows_are_found_while_the_index_grows_and_shrinks),
-        test(a_sliding_window_of_keys_keeps_its_size),
+        test(the_index_does_not_grow_when_old_keys_are_removed_as_new_ones_are_inserted),
         test(a_cycle_of_sweeps_visits_every_row_once),
-        test(a_row_fits_its_value_with_little_waste),
+        test(a_row_allocation_is_only_slightly_larger_than_its_key_and_value),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -45,7 +45,7 @@ static void every_key_survives_packing_and_unpacking(void **state)
     }
 }
 
-static void packing_preserves_the_order_of_keys_relative_to_a_bound(void **state)
+static void a_packed_key_compares_with_a_packed_scan_bound_as_the_unpacked_ones_do(void **state)
 {
     (void)state;
     for (size_t a = 0; a < KEYS; a++) {
@@ -71,7 +71,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_key_survives_packing_and_unpacking),
-        cmocka_unit_test(packing_preserves_the_order_of_keys_relative_to_a_bound),
+        cmocka_unit_test(a_packed_key_compares_with_a_packed_scan_bound_as_the_unpacked_ones_do),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

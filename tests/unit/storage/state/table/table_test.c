@@ -265,7 +265,7 @@ static void table_agrees_with_a_naive_model_when_commits_run_on_the_storage_thre
 }
 
 /* The starts put the last epoch at every position among the frozen and thawing batches. */
-static void table_agrees_with_a_naive_model_beyond_the_last_epoch(void **state)
+static void table_agrees_with_a_naive_model_when_its_batch_counter_wraps_around(void **state)
 {
     enum { STARTS = 12, COMMITS = 2 * STARTS };
 
@@ -311,7 +311,8 @@ static void put_number(struct driver *d, enum vxc_database db, uint64_t number, 
     free(value);
 }
 
-static void freeze_keeps_the_old_value_for_the_commit_while_new_ones_are_written(void **state)
+static void
+a_write_during_a_commit_is_readable_but_does_not_change_the_committed_value(void **state)
 {
     struct driver d;
     uint8_t one[] = "one";
@@ -361,7 +362,7 @@ static void values_up_to_the_limit_grow_and_shrink_in_place(void **state)
     driver_deinit(&d);
 }
 
-static void clean_rows_stay_within_their_bound(void **state)
+static void the_cache_of_committed_rows_stays_within_its_byte_limit(void **state)
 {
     struct driver d;
     struct vxc_table_stats stats;
@@ -545,16 +546,17 @@ static void freeze_without_changes_commits_only_if_the_metadata_changed(void **s
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(freeze_keeps_the_old_value_for_the_commit_while_new_ones_are_written),
+        cmocka_unit_test(
+            a_write_during_a_commit_is_readable_but_does_not_change_the_committed_value),
         cmocka_unit_test(values_up_to_the_limit_grow_and_shrink_in_place),
-        cmocka_unit_test(clean_rows_stay_within_their_bound),
+        cmocka_unit_test(the_cache_of_committed_rows_stays_within_its_byte_limit),
         cmocka_unit_test(preloaded_rows_are_found_without_the_store),
         cmocka_unit_test(a_burst_of_puts_is_sorted_incrementally_in_runs),
         cmocka_unit_test(the_first_row_is_found_quickly_behind_many_deleted_ones),
         cmocka_unit_test(freeze_without_changes_commits_only_if_the_metadata_changed),
         cmocka_unit_test(table_agrees_with_a_naive_model_when_commits_run_in_the_caller),
         cmocka_unit_test(table_agrees_with_a_naive_model_when_commits_run_on_the_storage_thread),
-        cmocka_unit_test(table_agrees_with_a_naive_model_beyond_the_last_epoch),
+        cmocka_unit_test(table_agrees_with_a_naive_model_when_its_batch_counter_wraps_around),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
