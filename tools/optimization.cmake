@@ -6,11 +6,11 @@ set(request_path
     src/base/crc.c
     src/wire/codec.c src/wire/frame.c src/wire/message.c
     src/net/conn.c src/net/conn_read.c src/net/conn_write.c src/net/guests.c
-    src/gateway/events/delivery.c src/gateway/gateway.c src/gateway/sessions/reach.c src/gateway/requests/read.c
+    src/gateway/events/delivery.c src/gateway/gateway.c src/gateway/sessions/reachability.c src/gateway/requests/read.c
     src/gateway/requests/reply.c
     src/gateway/requests/route.c
     src/consensus/replica/primary.c src/consensus/replica/time.c
-    src/fsm/expiry/expired.c src/fsm/fsm.c
+    src/fsm/expiry/expired_backlog.c src/fsm/fsm.c
     src/fsm/objects/element.c src/fsm/objects/map.c src/fsm/objects/object.c
     storage/state/table/packed_key.c storage/state/row.c storage/state/table/table.c storage/state/table/index.c
     storage/state/table/row.c)

@@ -58,7 +58,8 @@ struct vxc_primary_probes {
     uint64_t reported_ms[VXC_ROUTER_ENDPOINTS_MAX];
 };
 
-/* Abandoned connections that stay open, so that the server starts no grace period (parking.c). */
+/* Abandoned connections that stay open, so that the server starts no grace period
+ * (connection/parked_connections.c). */
 struct vxc_parked_connections {
     size_t count;
     int fds[VXC_CLIENT_PARKED_MAX]; /* owned; oldest first */
@@ -173,7 +174,7 @@ struct vxc_client {
     bool is_probe;              /* a probe, which uses its parent client's token */
     uint64_t credentials_stamp; /* hash of the credential files' metadata at the last attempt */
 
-    /* failed authentication (auth/denial.c) */
+    /* failed authentication (auth/backoff.c) */
     struct {
         struct vxc_error reason;
         unsigned count;    /* consecutive denials */
@@ -201,7 +202,7 @@ int vxc_identity_check_transport(struct vxc_client *client);
 /* Whether the token file or a TLS file has changed since vxc_identity_load(). */
 bool vxc_identity_has_changed(const struct vxc_client *client);
 
-/* ---- auth/denial.c; the lock is held ---- */
+/* ---- auth/backoff.c; the lock is held ---- */
 
 /* Starts the backoff after failed authentication, while disconnected. Also fails the pending calls,
  * unless the credential files have changed since they were loaded. */
@@ -235,7 +236,7 @@ void vxc_probes_stop(struct vxc_client *client);
 void vxc_probes_abandon_after_fork(
     struct vxc_client *client); /* in the child of a fork, without the lock */
 
-/* ---- connection/parking.c; the lock is held ---- */
+/* ---- connection/parked_connections.c; the lock is held ---- */
 
 /* Call it before the connection is dropped with this code. Either takes over client->fd and sets it
  * to -1, or reports the close to the core if that can start the grace period. */

@@ -3,7 +3,7 @@
  * It starts with the first session, unless the application's event loop drives the client, and
  * exits with the client. When no thread has driven for VXC_CLIENT_KEEPALIVE_AFTER_MS (less for a
  * short lease), it takes the driver role and reads, pings and reconnects. It yields immediately to
- * any other thread. It runs no application callbacks: they are held (core/held.c) until the
+ * any other thread. It runs no application callbacks: they are held (core/deferred.c) until the
  * application drives again.
  *
  * Another client may resume a session whose handle was exported, which closes this client's

@@ -3,15 +3,15 @@
 # sessions.
 vxc_layer(fsm
     SOURCES command.c fsm.c meta.c prefetch.c state.c state_sync.c task.c
-        cluster/intended.c cluster/member.c cluster/site.c
+        cluster/intended_topology.c cluster/member.c cluster/site.c
         events/feed.c events/feed_lists.c events/history.c events/record.c events/ring.c events/rows.c events/topic.c
         events/watch.c events/watch_notify.c events/watch_replay.c
-        expiry/deadline.c expiry/expired.c expiry/horizon.c expiry/mark.c expiry/reclaim.c
+        expiry/deadline.c expiry/expired_backlog.c expiry/horizon.c expiry/mark.c expiry/reclaim.c
         inspect/describe.c inspect/dump.c inspect/json.c
-        objects/counter.c objects/element.c objects/ephemeral.c objects/fencing.c objects/list.c objects/lock.c
-        objects/lock_query.c objects/lock_row.c objects/map.c objects/marked_names.c objects/multimap.c
-        objects/namespace.c objects/namespace_cleanup.c objects/namespace_usage.c objects/net_growth.c objects/object.c
-        objects/set.c objects/skip.c objects/transaction.c objects/vanished.c
+        objects/counter.c objects/element.c objects/emptied_transient.c objects/ephemeral.c objects/fencing.c
+        objects/list.c objects/lock.c objects/lock_query.c objects/lock_row.c objects/map.c objects/marked_names.c
+        objects/multimap.c objects/namespace.c objects/namespace_cleanup.c objects/namespace_usage.c
+        objects/net_growth.c objects/object.c objects/set.c objects/skip_cache.c objects/transaction.c
         offline/catch_up.c offline/replay.c offline/restore.c offline/sync_commit.c
         registry/address.c registry/format1_registration.c registry/format1_resync.c registry/node_list.c
         registry/node_registry.c registry/registration.c registry/registration_resync.c registry/registration_upgrade.c

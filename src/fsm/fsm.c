@@ -7,7 +7,7 @@
 #include "base/minmax.h"
 #include "base/planted.h"
 #include "fsm/expiry/deadline.h"
-#include "fsm/expiry/expired.h"
+#include "fsm/expiry/expired_backlog.h"
 #include "fsm/expiry/horizon.h"
 #include "fsm/expiry/mark.h"
 #include "fsm/format.h"

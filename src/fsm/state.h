@@ -58,11 +58,11 @@ struct vxc_watch_set;         /* events/watch.c */
 struct vxc_node_registry;     /* registry/node_registry.c */
 struct vxc_cluster_members;   /* cluster/member.c */
 struct vxc_state_syncs;       /* state_sync.c */
-struct vxc_intended_topology; /* cluster/intended.h */
+struct vxc_intended_topology; /* cluster/intended_topology.h */
 struct vxc_sites;             /* cluster/site.c */
 struct vxc_users;             /* tenants/user.c */
 struct vxc_limits;            /* tenants/limit.c */
-struct vxc_expired_backlog;   /* expiry/expired.c */
+struct vxc_expired_backlog;   /* expiry/expired_backlog.c */
 struct vxc_marks;             /* expiry/mark.h */
 struct vxc_address_edit;      /* registry/address.h */
 struct vxc_task;              /* task.h */
@@ -588,8 +588,8 @@ void vxc_page_encode_cursor(struct vxc_buffer *cursor, struct vxc_slice tail);
 bool vxc_page_start_key(const struct vxc_row_key *prefix, struct vxc_slice cursor,
                         struct vxc_row_key *from);
 /* Opens a scan of the rows that start with `prefix` followed by the client's prefix `match`. It
- * starts after the cursor, if any, and after rows known to be expired or marked (objects/skip.h).
- * If the cursor is invalid, returns NULL and fails *result. */
+ * starts after the cursor, if any, and after rows known to be expired or marked
+ * (objects/skip_cache.h). If the cursor is invalid, returns NULL and fails *result. */
 struct vxc_table_scan *vxc_page_open_scan(struct vxc_fsm *fsm, enum vxc_database db,
                                           const struct vxc_row_key *prefix, struct vxc_slice match,
                                           struct vxc_slice cursor, struct vxc_result *result);

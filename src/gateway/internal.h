@@ -10,10 +10,10 @@
 #include "gateway/auth/limit.h"
 #include "gateway/gateway.h"
 #include "gateway/requests/connection_list.h"
-#include "gateway/scheduling/cold.h"
-#include "gateway/scheduling/fairness.h"
-#include "gateway/scheduling/slow.h"
-#include "gateway/sessions/reach.h"
+#include "gateway/scheduling/disk_stall.h"
+#include "gateway/scheduling/slow_request.h"
+#include "gateway/scheduling/write_fairness.h"
+#include "gateway/sessions/reachability.h"
 
 #include <sys/queue.h>
 #include <uthash.h>
@@ -185,7 +185,7 @@ struct vxc_join_reply {
     uint32_t request_id;
 };
 
-/* A cached event frame (push.c). */
+/* A cached event frame (events/event_frame.c). */
 struct vxc_event_frame {
     uint64_t index;
     uint32_t ordinal;
@@ -204,14 +204,16 @@ struct vxc_permission_levels {
 
 /* Reasons to stop reading requests from a connection. It is paused while any is set. */
 enum vxc_pause_reason {
-    VXC_PAUSE_IN_FLIGHT = 1 << 0,   /* too many unanswered requests or bytes */
-    VXC_PAUSE_BLOCKED = 1 << 1,     /* the next request must wait until the FIFO is empty */
-    VXC_PAUSE_LEAVING = 1 << 2,     /* closes once its replies are sent; never cleared */
-    VXC_PAUSE_REPLIES = 1 << 3,     /* too many replies are queued behind events (delivery.c) */
-    VXC_PAUSE_EXPIRING = 1 << 4,    /* its session's expiry is in flight (lease.c) */
-    VXC_PAUSE_BACKLOG = 1 << 5,     /* it produces events faster than they are read (backlog.c) */
-    VXC_PAUSE_WRITE_QUEUE = 1 << 6, /* its next write does not fit the write queue (fairness.h) */
-    VXC_PAUSE_DISK_STALL = 1 << 7,  /* it waits for its turn to read from the disk (cold.h) */
+    VXC_PAUSE_IN_FLIGHT = 1 << 0, /* too many unanswered requests or bytes */
+    VXC_PAUSE_BLOCKED = 1 << 1,   /* the next request must wait until the FIFO is empty */
+    VXC_PAUSE_LEAVING = 1 << 2,   /* closes once its replies are sent; never cleared */
+    VXC_PAUSE_REPLIES = 1 << 3,   /* too many replies are queued behind events (delivery.c) */
+    VXC_PAUSE_EXPIRING = 1 << 4,  /* its session's expiry is in flight (lease.c) */
+    VXC_PAUSE_BACKLOG = 1 << 5,   /* it produces events faster than they are read (backlog.c) */
+    VXC_PAUSE_WRITE_QUEUE =
+        1 << 6, /* its next write does not fit the write queue (scheduling/write_fairness.h) */
+    VXC_PAUSE_DISK_STALL =
+        1 << 7, /* it waits for its turn to read from the disk (scheduling/disk_stall.h) */
 };
 
 struct vxc_caller {
@@ -266,7 +268,7 @@ struct vxc_caller {
     bool has_announced_resume;
     bool is_serial_final;
     bool lacks_cluster_id; /* the last hello reply had no cluster id */
-    bool awaits_restart;   /* a sequenced write was refused (order.c) */
+    bool awaits_restart;   /* a sequenced write was refused (sessions/write_order.c) */
     bool claims_operator;  /* a guest whose hello named the `vxc` tool */
     /* allowed delay of the read round for an idle session's ping; otherwise 0 */
     uint8_t round_spacing_ms;
@@ -586,7 +588,7 @@ int vxc_namespace_admit_removal(const struct vxc_pending_request *request, struc
 /* Closes the connections whose namespace has been removed, once their replies are sent. */
 void vxc_namespaces_close_removed(struct vxc_gateway *gateway);
 
-/* ---- order.c ---- */
+/* ---- sessions/write_order.c ---- */
 
 /* Whether the caller's write with this sequence number must keep its order. */
 bool vxc_write_order_is_enforced(const struct vxc_caller *caller, uint64_t sequence);
@@ -656,7 +658,7 @@ bool vxc_reply_to_special_read(struct vxc_caller *caller, uint32_t request_id,
 /* Appends a record as a list item: u32 length, then payload. */
 int vxc_record_append_as_item(struct vxc_message *record, struct vxc_buffer *out);
 
-/* ---- push.c ---- */
+/* ---- events/event_frame.c ---- */
 
 int vxc_event_frame_encode(struct vxc_gateway *gateway, const struct vxc_event_delivery *delivery,
                            struct vxc_buffer *out);
@@ -792,7 +794,7 @@ void vxc_membership_list(struct vxc_caller *caller, uint32_t request_id, uint8_t
 /* Size 0 = the address is unknown. */
 struct vxc_slice vxc_membership_address(const struct vxc_gateway *gateway, uint64_t id);
 
-/* ---- sync.c: kind 73 ---- */
+/* ---- requests/state_sync.c: kind 73 ---- */
 
 /* Converts the operations into one command, encoded in the gateway's scratch buffer. Returns 0, or
  * a code with *text. */

@@ -215,7 +215,7 @@ void vxc_conn_deliver_to_resumed(struct vxc_listener *listener);
 bool vxc_guests_add(struct vxc_conn *conn);
 void vxc_guests_remove(struct vxc_conn *conn);
 
-/* ---- spares.c ---- */
+/* ---- spare_buffers.c ---- */
 /* Empties a buffer. A large one moves to the listener's spares. */
 void vxc_spare_buffers_recycle(struct vxc_conn *conn, struct vxc_buffer *buffer);
 void vxc_spare_buffers_take(struct vxc_listener *listener, struct vxc_buffer *buffer);

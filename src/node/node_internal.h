@@ -33,7 +33,7 @@
 #include "node/lifecycle/installer.h"
 #include "node/lifecycle/state.h"
 #include "node/local/mailbox.h"
-#include "node/monitor/probe.h"
+#include "node/monitor/status_probe.h"
 #include "node/site.h"
 #include "vxc/node.h"
 
@@ -120,7 +120,7 @@ struct vxc_node {
         uint64_t warned_ms;                  /* last check for expiry and other warnings */
         char last_error[VXC_ERROR_TEXT_MAX]; /* the reload error logged last */
         atomic_bool reload_requested;        /* set from any thread */
-        void (*on_reload)(void *data);       /* see visitor.h; may be NULL */
+        void (*on_reload)(void *data);       /* see local/http_visitor.h; may be NULL */
         void *on_reload_data;
     } tls;
     bool warned_about_auth;
@@ -213,7 +213,7 @@ uint16_t vxc_node_port(const struct vxc_node *node);
 /* Determines the listen address and the advertised address. */
 void vxc_node_find_address(struct vxc_node *node);
 
-/* ---- secure.c ---- */
+/* ---- tls.c ---- */
 
 /* Loads the TLS files, if the tls option is set. */
 int vxc_node_open_tls(struct vxc_node *node, struct vxc_error *err);

@@ -7,14 +7,14 @@
 #include "net/dial.h"
 #include "node/backup/backup.h"
 #include "storage/log/log_io.h"
+#include "storage/snapshot/chown.h"
 #include "storage/snapshot/destination.h"
-#include "storage/snapshot/owner.h"
 #include "storage/snapshot/unnamed.h"
 #include "storage/state/verify.h"
 #include "tls/stream.h"
 #include "tools/vxcd/admin/admin.h"
 #include "tools/vxcd/admin/listen.h"
-#include "tools/vxcd/admin/page.h"
+#include "tools/vxcd/admin/web_ui/web_ui.h"
 #include "tools/vxcd/notify.h"
 
 #define UNREACHABLE(...)                                                                           \

@@ -5,7 +5,7 @@
  * are little-endian. Decoders accept arbitrary bytes and never read beyond them. They fail with
  * VXC_EVERSION, or with VXC_ECORRUPT and an offset relative to those bytes.
  *
- *     base-a, base-b          two copies of the base record, 16 KiB (storage/disk/pair.h)
+ *     base-a, base-b          two copies of the base record, 16 KiB (storage/disk/file_pair.h)
  *     NNNNNNNNNN-IIII....log  segment N, whose first unit begins at entry I
  *     spare                   the next segment, preallocated, not part of the log yet
  */

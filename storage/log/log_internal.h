@@ -20,7 +20,7 @@
 #define VXC_STORAGE_LOG_LOG_INTERNAL_H
 
 #include "base/stats/peak.h"
-#include "storage/disk/pair.h"
+#include "storage/disk/file_pair.h"
 #include "storage/log/log.h"
 #include "storage/log/log_format.h"
 #include "storage/log/log_index.h"

@@ -5,7 +5,7 @@
 #include "base/crc.h"
 #include "base/memory.h"
 #include "storage/disk/disk.h"
-#include "storage/disk/pair.h"
+#include "storage/disk/file_pair.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -12,8 +12,8 @@
 #include "storage/disk/disk.h"
 #include "storage/log/log.h"
 #include "storage/log/vote.h"
+#include "storage/snapshot/chown.h"
 #include "storage/snapshot/internal.h"
-#include "storage/snapshot/owner.h"
 
 #include <errno.h>
 #include <fcntl.h>

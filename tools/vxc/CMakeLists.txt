@@ -12,19 +12,19 @@ vxc_layer(cli
         debug/archive.c debug/debug.c debug/files.c debug/log.c debug/machine.c debug/options.c debug/redact.c
         doctor/cluster.c doctor/connect.c doctor/disk.c doctor/doctor.c doctor/flush.c doctor/limits.c doctor/memory.c
         doctor/subprocess.c doctor/target.c
-        import/capacity.c import/input.c import/permission.c import/size_table.c import/suspects.c
+        import/capacity.c import/input.c import/permission.c import/size_table.c import/untagged_lines.c
         kubernetes/https.c kubernetes/provision.c kubernetes/secrets.c
         load/bench.c load/conn.c load/load.c load/ops.c load/tls.c
         lock/descendants.c lock/lock.c lock/run.c lock/supervisor.c lock/wait.c
         member/add.c member/await_stop.c member/list.c member/member.c
         offline/dump.c offline/pending_writes.c offline/raft_log.c offline/state_view.c
-        shell/cursor.c shell/history.c shell/line.c shell/shell.c shell/words.c shell/worker.c
+        shell/completions.c shell/history.c shell/line_editor.c shell/shell.c shell/words.c shell/worker.c
         site/failover.c site/lost_writes.c site/site.c site/status.c site/switchover.c site/topology.c
         snapshot/input.c snapshot/offline.c snapshot/pipe.c snapshot/replay.c snapshot/restore.c
         snapshot/restore_owner.c snapshot/restore_target.c snapshot/save.c snapshot/show.c snapshot/snapshot.c
         status/findings.c status/poll_once.c status/status.c status/summary.c
-        text/encoding.c text/entry_line.c text/flat_json.c text/json_position.c text/lines.c text/output.c
-        text/progress.c text/remedy.c text/start_line.c text/terminal.c text/text.c text/txn_text.c
+        text/cmdline.c text/encoding.c text/entry_line.c text/flat_json.c text/input_remedy.c text/json_position.c
+        text/lines.c text/output.c text/progress.c text/terminal.c text/text.c text/txn_text.c
         top/clients.c top/frame.c top/json.c top/lists.c top/poll.c top/screen.c top/stats.c top/top.c top/view.c
         transfer/export.c transfer/replace.c transfer/source.c transfer/transfer.c
         typed/guard.c typed/show.c typed/typed.c

@@ -3,7 +3,7 @@
 #include "tools/vxc/connection/credentials.h"
 #include "tools/vxc/context/context.h"
 #include "tools/vxc/data/namespace.h"
-#include "tools/vxc/text/start_line.h"
+#include "tools/vxc/text/cmdline.h"
 #include "tools/vxc/text/terminal.h"
 #include "tools/vxc/text/text.h"
 #include "tools/vxc/user/user.h"

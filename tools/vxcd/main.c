@@ -2,11 +2,11 @@
 #include "admin/admin.h"
 #include "admin/listen.h"
 #include "notify.h"
-#include "owner.h"
+#include "owner_lock.h"
 #include "process_setup.h"
 #include "reload.h"
 #include "signals.h"
-#include "tools/vxcd/admin/page.h"
+#include "tools/vxcd/admin/web_ui/web_ui.h"
 
 #include "base/error.h"
 #include "base/limits.h"

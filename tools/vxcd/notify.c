@@ -7,7 +7,7 @@
 #include "base/system/clock.h"
 #include "base/system/thread.h"
 #include "base/text/json_view.h"
-#include "node/monitor/probe.h"
+#include "node/monitor/status_probe.h"
 
 #include <errno.h>
 #include <inttypes.h>

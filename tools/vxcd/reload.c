@@ -2,7 +2,7 @@
 
 #include "process_setup.h"
 
-#include "gateway/scheduling/slow.h"
+#include "gateway/scheduling/slow_request.h"
 #include "node/config/changes.h"
 
 #include <inttypes.h>

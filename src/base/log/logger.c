@@ -3,7 +3,7 @@
 #include "async_output.h"
 #include "base/error.h"
 #include "base/limits.h"
-#include "recent.h"
+#include "recent_log.h"
 #include "stderr.h"
 
 #include <inttypes.h>

@@ -9,8 +9,8 @@
  *
  * Requests are kept in one list in submission order, which is also the order of their sequence
  * numbers. In READY they are written to the output in that order, as far as the window allows
- * (send.c). After a disconnect, those that can be retried are resent in the next READY state. The
- * floor sent with each sequenced request is below the oldest unanswered sequence number.
+ * (send_queue.c). After a disconnect, those that can be retried are resent in the next READY state.
+ * The floor sent with each sequenced request is below the oldest unanswered sequence number.
  *
  * The client leaves a server that is not the primary, and follows its redirect if there is one. It
  * does so at the hello reply if anything needs the primary, and otherwise at the first refusal. Any

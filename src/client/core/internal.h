@@ -27,7 +27,7 @@ enum pending_state {
     PENDING_QUEUED,  /* an acquire in the lock's queue; its outcome arrives as an event */
 };
 
-/* A callback that is deferred until the application drives again (held.c). */
+/* A callback that is deferred until the application drives again (deferred.c). */
 struct deferred_callback {
     TAILQ_ENTRY(deferred_callback) link;
     struct pending_request *request; /* the completed request; NULL for a notice */
@@ -359,7 +359,7 @@ int vxc_core_on_credential_refused(struct vxc_core *core, struct vxc_slice refus
  * retry at. */
 bool vxc_core_can_retry_at_primary(const struct vxc_core *core);
 
-/* held.c. These return true if the callback was deferred. */
+/* deferred.c. These return true if the callback was deferred. */
 bool vxc_core_defer_reply_callback(struct vxc_core *core, struct pending_request *p,
                                    const struct vxc_reply *reply);
 bool vxc_core_defer_notice_callback(struct vxc_core *core, const struct vxc_notice *notice);
@@ -413,7 +413,7 @@ int vxc_core_on_renewal(struct vxc_core *core, const struct vxc_msg_event_renewa
 int vxc_core_on_fragment(struct vxc_core *core, const struct vxc_frame *fragment, uint64_t now_ms,
                          struct vxc_error *err);
 
-/* send.c */
+/* send_queue.c */
 /* Appends a new request to the list, and sends it if it need not wait. Runs no callback. */
 void vxc_send_queue_append(struct vxc_core *core, struct pending_request *p, uint64_t now_ms);
 void vxc_send_queue_unlink(struct vxc_core *core, struct pending_request *p);

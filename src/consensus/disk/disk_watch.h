@@ -13,7 +13,7 @@
 #ifndef VXC_CONSENSUS_DISK_DISK_WATCH_H
 #define VXC_CONSENSUS_DISK_DISK_WATCH_H
 
-#include "base/timing/episode.h"
+#include "base/timing/debounced_condition.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,4 +1,5 @@
-/* Voter placement: the rules of the intended topology (fsm/cluster/intended.h). Pure functions.
+/* Voter placement: the rules of the intended topology (fsm/cluster/intended_topology.h). Pure
+ * functions.
  *
  * The number of voters is the --expect on which the reachable voters agree. Without that option it
  * follows the operator: a promotion can raise it, and a demotion lowers it. A removal lowers it
@@ -12,7 +13,7 @@
 #define VXC_CONSENSUS_POLICY_PLACEMENT_H
 
 #include "consensus/policy/membership.h"
-#include "fsm/cluster/intended.h"
+#include "fsm/cluster/intended_topology.h"
 
 struct vxc_placement_members {
     uint32_t count;

@@ -28,8 +28,8 @@
 #ifndef VXC_CONSENSUS_REPLICA_INTERNAL_H
 #define VXC_CONSENSUS_REPLICA_INTERNAL_H
 
-#include "consensus/disk/delay.h"
 #include "consensus/disk/disk_watch.h"
+#include "consensus/disk/stage_delay.h"
 #include "consensus/disk/write_behind.h"
 #include "consensus/engine/engine.h"
 #include "consensus/policy/membership.h"

@@ -35,7 +35,7 @@
 #include "consensus/policy/stamp.h"
 #include "consensus/replication/peer.h"
 #include "consensus/replication/proposal.h"
-#include "fsm/cluster/intended.h"
+#include "fsm/cluster/intended_topology.h"
 #include "fsm/cluster/site.h"
 #include "fsm/command.h"
 #include "fsm/fsm.h"

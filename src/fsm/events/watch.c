@@ -27,7 +27,7 @@
 #include "base/memory.h"
 #include "fsm/inspect/describe.h"
 #include "fsm/memory.h"
-#include "fsm/objects/vanished.h"
+#include "fsm/objects/emptied_transient.h"
 #include "fsm/tenants/usage.h"
 
 /* Limit on the total size of watched names and keys, because they stay in memory. */

@@ -5,7 +5,7 @@
 
 #include "base/minmax.h"
 #include "base/planted.h"
-#include "fsm/expiry/expired.h"
+#include "fsm/expiry/expired_backlog.h"
 #include "fsm/expiry/expiry.h"
 #include "fsm/expiry/mark.h"
 #include "fsm/memory.h"

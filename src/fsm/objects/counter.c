@@ -17,7 +17,7 @@
 
 #include "base/check.h"
 #include "fsm/objects/marked_names.h"
-#include "fsm/objects/skip.h"
+#include "fsm/objects/skip_cache.h"
 
 enum { NAME_OFFSET = 8, VALUE_SIZE = 8 };
 

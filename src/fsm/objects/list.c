@@ -3,7 +3,7 @@
 #include "base/minmax.h"
 #include "base/planted.h"
 #include "fsm/memory.h"
-#include "fsm/objects/skip.h"
+#include "fsm/objects/skip_cache.h"
 
 enum { CURSOR_FORMAT = 1 };
 

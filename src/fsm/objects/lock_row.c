@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 #include "fsm/inspect/describe.h"
-#include "fsm/objects/skip.h"
+#include "fsm/objects/skip_cache.h"
 #include "fsm/sessions/marked_sessions.h"
 
 enum {

@@ -19,7 +19,7 @@
 #include "base/planted.h"
 #include "fsm/expiry/horizon.h"
 #include "fsm/format.h"
-#include "fsm/objects/skip.h"
+#include "fsm/objects/skip_cache.h"
 
 static uint64_t entry_size(struct vxc_slice key, struct vxc_slice value)
 {

@@ -1,7 +1,7 @@
 #include "fsm/objects/marked_names.h"
 
 #include "fsm/objects/object.h"
-#include "fsm/objects/skip.h"
+#include "fsm/objects/skip_cache.h"
 
 enum { NAMESPACE_SIZE = 8, NO_TAG = 0 };
 

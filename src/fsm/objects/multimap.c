@@ -26,7 +26,7 @@
 #include "fsm/expiry/mark.h"
 #include "fsm/memory.h"
 #include "fsm/objects/element.h"
-#include "fsm/objects/skip.h"
+#include "fsm/objects/skip_cache.h"
 #include "fsm/task.h"
 
 enum {

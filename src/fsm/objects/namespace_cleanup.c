@@ -9,7 +9,7 @@
 #include "fsm/memory.h"
 #include "fsm/objects/marked_names.h"
 #include "fsm/objects/object.h"
-#include "fsm/objects/skip.h"
+#include "fsm/objects/skip_cache.h"
 #include "fsm/registry/address.h"
 #include "fsm/task.h"
 

@@ -11,7 +11,7 @@
  */
 #include "fsm/memory.h"
 #include "fsm/objects/element.h"
-#include "fsm/objects/skip.h"
+#include "fsm/objects/skip_cache.h"
 
 struct usage_totals {
     uint64_t namespace_id;

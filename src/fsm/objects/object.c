@@ -4,11 +4,11 @@
 
 #include "base/check.h"
 #include "base/memory.h"
-#include "fsm/expiry/expired.h"
+#include "fsm/expiry/expired_backlog.h"
 #include "fsm/memory.h"
+#include "fsm/objects/emptied_transient.h"
 #include "fsm/objects/marked_names.h"
-#include "fsm/objects/skip.h"
-#include "fsm/objects/vanished.h"
+#include "fsm/objects/skip_cache.h"
 
 enum {
     BUCKET_COUNT = 65536,

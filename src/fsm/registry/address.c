@@ -1,7 +1,7 @@
 #include "fsm/registry/address.h"
 
 #include "fsm/memory.h"
-#include "fsm/objects/skip.h"
+#include "fsm/objects/skip_cache.h"
 #include "fsm/sessions/marked_sessions.h"
 #include "fsm/tenants/usage.h"
 

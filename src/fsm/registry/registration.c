@@ -19,7 +19,7 @@
 
 #include "fsm/inspect/describe.h"
 #include "fsm/memory.h"
-#include "fsm/objects/skip.h"
+#include "fsm/objects/skip_cache.h"
 #include "fsm/registry/format1.h"
 #include "fsm/sessions/marked_sessions.h"
 #include "fsm/tenants/usage.h"

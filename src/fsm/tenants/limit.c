@@ -12,7 +12,7 @@
  * as they are loaded.
  */
 #include "fsm/expiry/deadline.h"
-#include "fsm/expiry/expired.h"
+#include "fsm/expiry/expired_backlog.h"
 #include "fsm/hash.h"
 #include "fsm/inspect/describe.h"
 #include "fsm/memory.h"

@@ -338,7 +338,7 @@ static bool next_command(struct vxc_slice *rest, struct vxc_command *command)
     return vxc_list_next(rest, &item) == 0 && vxc_command_decode(item, command) == 0;
 }
 
-/* A state sync sets a counter by destroying it and adding to it (sync.c). */
+/* A state sync sets a counter by destroying it and adding to it (requests/state_sync.c). */
 static bool is_destroy_then_add_of_counter(const struct vxc_command *command, struct vxc_slice rest)
 {
     struct vxc_command next;

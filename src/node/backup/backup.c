@@ -1,9 +1,9 @@
 #include "node/backup/backup.h"
 
+#include "node/backup/local_view.h"
 #include "node/backup/make.h"
 #include "node/backup/report.h"
 #include "node/backup/retention.h"
-#include "node/backup/view.h"
 
 #include "base/error.h"
 #include "base/memory.h"

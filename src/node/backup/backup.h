@@ -1,9 +1,9 @@
 /* Scheduled backups: complete, verified, and made by one member of the cluster at a time.
  *
  *   backup.c      the worker thread           directory.c  the files and their lock
- *   view.c        what this member knows      make.c       one backup
+ *   local_view.c        what this member knows      make.c       one backup
  *   schedule.c    when the next one is due    record.c     replicated backup record
- *   link.c        access to the node          report.c     status and log
+ *   node_link.c        access to the node          report.c     status and log
  *   history.c     which files are ours        retention.c  which files are kept
  *   membership.c  which backups still count
  */

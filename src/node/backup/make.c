@@ -3,7 +3,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "base/system/clock.h"
-#include "node/data/download.h"
+#include "node/data/snapshot_download.h"
 #include "storage/snapshot/atomic_file.h"
 #include "storage/snapshot/snapshot.h"
 

@@ -4,7 +4,7 @@
 #ifndef VXC_NODE_BACKUP_RECORD_H
 #define VXC_NODE_BACKUP_RECORD_H
 
-#include "node/backup/link.h"
+#include "node/backup/node_link.h"
 
 struct vxc_backup_record {
     uint64_t unix_ms; /* time of the newest backup; 0 = none recorded */

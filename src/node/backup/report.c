@@ -3,7 +3,7 @@
 #include "base/error.h"
 #include "base/system/clock.h"
 #include "base/system/thread.h"
-#include "node/backup/link.h"
+#include "node/backup/node_link.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
 #include "node/config/internal.h"
 
 #include "base/text/edit_distance.h"
-#include "node/config/view.h"
+#include "node/config/inspect.h"
 
 #include <ctype.h>
 #include <stdlib.h>

@@ -3,7 +3,7 @@
 #define VXC_NODE_HEALTH_INTERNAL_H
 
 #include "base/site.h"
-#include "base/timing/episode.h"
+#include "base/timing/debounced_condition.h"
 #include "node/diagnosis/thresholds.h"
 #include "node/health/health.h"
 

@@ -17,7 +17,7 @@
 #define VXC_NODE_LIFECYCLE_FOUNDING_H
 
 #include "node/config/config.h"
-#include "node/data/stored.h"
+#include "node/data/storage_summary.h"
 
 struct vxc_founding_inputs {
     const struct vxc_config *options;     /* borrowed */

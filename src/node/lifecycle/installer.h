@@ -16,7 +16,7 @@
 
 #include "cluster/snapshot/fetch.h"
 #include "cluster/snapshot/source.h"
-#include "node/data/stored.h"
+#include "node/data/storage_summary.h"
 #include "node/lifecycle/state.h"
 
 enum { VXC_INSTALLER_RETRY_MS = 1000 }; /* the shortest time between two attempts */

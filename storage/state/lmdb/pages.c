@@ -9,7 +9,7 @@
 
 #include "base/limits.h"
 #include "base/memory.h"
-#include "storage/disk/sweep.h"
+#include "storage/disk/page_queue.h"
 #include "storage/state/lmdb/page_copy.h"
 #include "storage/state/lmdb/page_format.h"
 

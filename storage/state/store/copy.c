@@ -4,7 +4,7 @@
 #include "base/minmax.h"
 #include "storage/disk/cache_advice.h"
 #include "storage/disk/disk.h"
-#include "storage/disk/sweep.h"
+#include "storage/disk/page_queue.h"
 #include "storage/state/store/internal.h"
 
 #include <errno.h>

@@ -44,7 +44,7 @@ struct vxc_store_job {
     struct vxc_buffer configuration;
 };
 
-/* The cost of finding free pages for large values since the last compaction (holes.c). */
+/* The cost of finding free pages for large values since the last compaction (fragmentation.c). */
 struct vxc_store_fragmentation_cost {
     uint64_t search_steps;  /* free pages that LMDB has skipped */
     uint64_t values, pages; /* large values not yet counted in `search_steps` */
@@ -81,7 +81,7 @@ struct vxc_store_writer {
 /* The state of a request to the loop thread to replace data.mdb with the compacted copy. */
 enum vxc_store_file_swap_state { VXC_SWAP_NONE, VXC_SWAP_DUE, VXC_SWAP_DONE, VXC_SWAP_FAILED };
 
-/* The thread that observes a long commit (watch.c). */
+/* The thread that observes a long commit (progress_monitor.c). */
 struct vxc_store_progress_monitor {
     pthread_t thread;
     bool joinable; /* loop thread only */
@@ -227,7 +227,7 @@ void vxc_store_compact(struct vxc_store *store);
 /* Compacts before the pending commit. The copy is canceled if clients wait too long. Called like
  * vxc_store_compact(). */
 void vxc_store_compact_before_commit(struct vxc_store *store);
-/* Compacts first if the pending commit would search too long for free pages (holes.c). */
+/* Compacts first if the pending commit would search too long for free pages (fragmentation.c). */
 void vxc_store_compact_if_fragmented(struct vxc_store *store);
 /* Replaces data.mdb with the copy; false if the old file remains. Loop thread, with the environment
  * closed. */
@@ -315,7 +315,7 @@ bool vxc_store_is_paced(const struct vxc_store *store, uint64_t pages);
 /* Writes the file's modified pages, about `pages`, to the disk. Returns 0 or an errno value. */
 int vxc_store_write_back_paced(struct vxc_store *store, int fd, uint64_t pages);
 
-/* ---- observing a long commit (watch.c) ---- */
+/* ---- observing a long commit (progress_monitor.c) ---- */
 
 void vxc_store_stop_progress_monitor(struct vxc_store *store);
 

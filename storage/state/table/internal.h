@@ -1,6 +1,6 @@
 /* Declarations shared by the parts of the table: row.c (rows), index.c (the hash index), batch.c
- * (the rows of one freeze), view.c (their order), scan.c (the merge) and table.c. Rows, the index
- * and views use packed keys.
+ * (the rows of one freeze), sorted_view.c (their order), scan.c (the merge) and table.c. Rows, the
+ * index and views use packed keys.
  *
  * A row's epoch, the number of the batch that holds its last change, determines its state:
  *
@@ -130,7 +130,7 @@ unsigned vxc_index_evict_from_next_bucket(struct vxc_index *index,
                                           bool (*should_evict)(void *data, struct vxc_row *row),
                                           void *data);
 
-/* ---- views (view.c) ---- */
+/* ---- views (sorted_view.c) ---- */
 
 enum {
     VXC_VIEW_HEIGHT_MAX = 12,

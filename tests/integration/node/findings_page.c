@@ -5,7 +5,7 @@
  *                             STATUS is JSON, or "-" for no response; the nth belongs to member n
  */
 #include "node/monitor/checks.h"
-#include "tools/vxcd/admin/page_stats.h"
+#include "tools/vxcd/admin/web_ui/stats.h"
 
 #include <stdio.h>
 #include <string.h>

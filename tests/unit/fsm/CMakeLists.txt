@@ -1,7 +1,7 @@
 # One program per module of src/fsm; all but the pure ones run on a real table and store.
 add_library(fsm_recipients STATIC recipients.c)
 target_link_libraries(fsm_recipients PUBLIC vxc_fsm)
-foreach(module cluster/member cluster/site command events/watch expiry/deadline expiry/expired expiry/horizon
+foreach(module cluster/member cluster/site command events/watch expiry/deadline expiry/expired_backlog expiry/horizon
         expiry/mark fsm inspect/describe objects/counter objects/ephemeral objects/map objects/multimap
         objects/namespace_cleanup objects/set objects/transaction offline/catch_up offline/restore operation prefetch
         registry/node_registry registry/registration registry/upgrade state_sync tenants/limit tenants/user)

@@ -6,7 +6,7 @@
 #include "bounds_state.h"
 
 #include "base/minmax.h"
-#include "fsm/cluster/intended.h"
+#include "fsm/cluster/intended_topology.h"
 #include "fsm/events/rows.h"
 #include "fsm/expiry/reclaim.h"
 #include "fsm/tenants/limit.h"

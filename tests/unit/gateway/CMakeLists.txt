@@ -6,7 +6,7 @@ foreach(function propose read is_primary is_ready status members add_standby pro
         queue_space queue_bytes record_write_queue_wait read_round_awaiting_expiry can_make_progress expiry_cutoff_ms)
     list(APPEND PUPPET -Wl,--wrap=vxc_replica_${function})
 endforeach()
-foreach(name gateway requests/follower requests/membership requests/round requests/sync sessions/session)
+foreach(name gateway requests/follower requests/membership requests/round requests/state_sync sessions/session)
     vxc_test(gateway ${name} SOURCES gateway_fixture.c request_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
         LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshot_jobs_drop_for_owner)
 endforeach()
@@ -20,8 +20,9 @@ foreach(name auth/permission auth/revocation requests/inspection sessions/namesp
     vxc_test(gateway ${name} SOURCES gateway_fixture.c user_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
         LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshot_jobs_drop_for_owner)
 endforeach()
-foreach(name events/changes requests/read requests/transient scheduling/cold scheduling/fairness sessions/lease
-        sessions/node_start sessions/order)
+foreach(name events/changes requests/read requests/transient scheduling/disk_stall scheduling/write_fairness
+    sessions/lease
+        sessions/node_start sessions/write_order)
     vxc_test(gateway ${name} SOURCES gateway_fixture.c ${PROJECT_SOURCE_DIR}/tests/unit/fsm/fixture.c
         LINK vxc_gateway fsm_recipients ${PUPPET} -Wl,--wrap=vxc_snapshot_jobs_drop_for_owner)
 endforeach()
@@ -36,4 +37,4 @@ vxc_test(gateway invariant SOURCES gateway_fixture.c user_fixture.c ${PROJECT_SO
 set(STUBS conn_is_local conn_is_reading conn_has_backpressure conn_is_stalled replica_is_primary replica_status
     replica_set_client_counts)
 list(TRANSFORM STUBS PREPEND -Wl,--wrap=vxc_)
-vxc_test(gateway sessions/reach LINK vxc_gateway ${STUBS})
+vxc_test(gateway sessions/reachability LINK vxc_gateway ${STUBS})

@@ -13,7 +13,7 @@ vxc_test(node node SOURCES ${CALLER} LINK vxc_node Threads::Threads)
 # Not under TSan: these run the threads of node.node again, in hundreds of child processes.
 set(sweep COST 30 SOAK VXC_MEMORY_STRIDE=1 UNSEEDED NO_TSAN)
 vxc_test(node out_of_memory ${sweep} SOURCES ${CALLER} ${FAILING_HEAP} LINK vxc_node Threads::Threads)
-vxc_test(node secure ${sweep} SOURCES ${FAILING_HEAP} LINK vxc_node vxc_tls Threads::Threads)
+vxc_test(node tls ${sweep} SOURCES ${FAILING_HEAP} LINK vxc_node vxc_tls Threads::Threads)
 vxc_test(node data/restore ${sweep} SOURCES embedded_fixture.c ${FAILING_HEAP} LINK vxc_node Threads::Threads)
 foreach(story config discover options driving connection call snapshot backup monitor)
     vxc_test(node embedded/${story} SOURCES embedded_fixture.c LINK vxc_node Threads::Threads)

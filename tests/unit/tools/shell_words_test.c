@@ -1,7 +1,7 @@
 #include "tools/vxc/shell/words.h"
 
 #include "base/error.h"
-#include "tools/vxc/shell/cursor.h"
+#include "tools/vxc/shell/completions.h"
 #include "tools/vxc/shell/history.h"
 
 #include <setjmp.h>

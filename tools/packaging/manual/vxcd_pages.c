@@ -4,7 +4,7 @@
  */
 #include "roff.h"
 
-#include "node/config/view.h"
+#include "node/config/inspect.h"
 
 enum { TEXT_MAX = 1024 };
 

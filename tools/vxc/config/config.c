@@ -3,7 +3,7 @@
 #include "tools/vxc/config/defaults.h"
 
 #include "base/log/async_output.h"
-#include "node/config/view.h"
+#include "node/config/inspect.h"
 
 #include <stdlib.h>
 #include <string.h>

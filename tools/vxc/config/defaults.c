@@ -3,7 +3,7 @@
 #include "tools/vxc/cli.h"
 
 #include "base/text/wrap.h"
-#include "node/config/view.h"
+#include "node/config/inspect.h"
 
 #include <stdarg.h>
 #include <string.h>

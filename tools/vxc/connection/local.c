@@ -2,7 +2,7 @@
 
 #include "tools/vxc/connection/installed.h"
 #include "tools/vxc/offline/pending_writes.h"
-#include "tools/vxc/text/start_line.h"
+#include "tools/vxc/text/cmdline.h"
 #include "tools/vxc/text/terminal.h"
 
 #include <limits.h>

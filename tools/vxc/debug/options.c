@@ -5,7 +5,7 @@
 
 #include "base/text/settings.h"
 #include "node/config/config.h"
-#include "node/config/view.h"
+#include "node/config/inspect.h"
 
 #include <ctype.h>
 #include <errno.h>

@@ -5,7 +5,7 @@
 
 #include "node/site.h"
 #include "tls/authority.h"
-#include "tools/vxc/text/start_line.h"
+#include "tools/vxc/text/cmdline.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

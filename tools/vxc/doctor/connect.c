@@ -4,7 +4,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "tools/vxc/context/context.h"
-#include "tools/vxc/text/start_line.h"
+#include "tools/vxc/text/cmdline.h"
 
 #include <poll.h>
 #include <stdlib.h>

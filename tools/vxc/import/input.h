@@ -10,8 +10,8 @@
 #include "storage/disk/disk.h"
 #include "tools/vxc/cli.h"
 #include "tools/vxc/text/entry_line.h"
+#include "tools/vxc/text/input_remedy.h"
 #include "tools/vxc/text/lines.h"
-#include "tools/vxc/text/remedy.h"
 #include "tools/vxc/typed/typed.h"
 
 struct vxc_import_input {

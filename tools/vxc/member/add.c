@@ -10,8 +10,8 @@
 #include "tools/vxc/member/member.h"
 #include "tools/vxc/site/site.h"
 #include "tools/vxc/status/poll_once.h"
+#include "tools/vxc/text/cmdline.h"
 #include "tools/vxc/text/progress.h"
-#include "tools/vxc/text/start_line.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 #include "tools/vxc/offline/state_view.h"
 
 #include "base/check.h"
-#include "storage/snapshot/owner.h"
+#include "storage/snapshot/chown.h"
 #include "tools/vxc/cli.h"
 #include "tools/vxc/offline/pending_writes.h"
 

@@ -1,7 +1,7 @@
 /* vxc shell: runs vxc commands in sequence, interactively or from a script. */
 #include "base/error.h"
 
-#include "tools/vxc/shell/line.h"
+#include "tools/vxc/shell/line_editor.h"
 #include "tools/vxc/text/text.h"
 
 #include <errno.h>

@@ -6,12 +6,12 @@
 #include "fsm/tenants/user.h"
 #include "node/data/restore_preview.h"
 #include "storage/disk/capacity.h"
-#include "storage/snapshot/owner.h"
+#include "storage/snapshot/chown.h"
 #include "storage/snapshot/read.h"
 #include "tools/vxc/cli.h"
 #include "tools/vxc/snapshot/restore_target.h"
 #include "tools/vxc/snapshot/snapshot.h"
-#include "tools/vxc/text/start_line.h"
+#include "tools/vxc/text/cmdline.h"
 #include "vxc/node.h"
 
 #include <inttypes.h>

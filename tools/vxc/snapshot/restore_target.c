@@ -6,7 +6,7 @@
 
 #include "base/log/async_output.h"
 #include "cluster/cluster.h"
-#include "node/config/view.h"
+#include "node/config/inspect.h"
 #include "tools/vxc/text/text.h"
 
 #include <inttypes.h>

@@ -1,12 +1,12 @@
-/* vxc snapshot save: downloads a snapshot (node/data/download.h). A file is verified before it is
- * renamed into place. A stream gets the bytes as they arrive, so its reader must check the exit
- * status.
+/* vxc snapshot save: downloads a snapshot (node/data/snapshot_download.h). A file is verified
+ * before it is renamed into place. A stream gets the bytes as they arrive, so its reader must check
+ * the exit status.
  */
 #include "base/error.h"
 #include "base/system/clock.h"
 #include "base/system/thread.h"
 
-#include "node/data/download.h"
+#include "node/data/snapshot_download.h"
 #include "storage/snapshot/atomic_file.h"
 #include "storage/snapshot/snapshot.h"
 #include "tools/vxc/cli.h"

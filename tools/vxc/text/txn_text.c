@@ -3,8 +3,8 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "tools/vxc/text/encoding.h"
+#include "tools/vxc/text/input_remedy.h"
 #include "tools/vxc/text/json_position.h"
-#include "tools/vxc/text/remedy.h"
 #include "tools/vxc/text/text.h"
 #include "wire/message.h"
 

@@ -2,7 +2,7 @@
 
 #include "base/limits.h"
 #include "client/payload/payload.h"
-#include "tools/vxc/text/start_line.h"
+#include "tools/vxc/text/cmdline.h"
 #include "tools/vxc/text/terminal.h"
 #include "tools/vxc/text/text.h"
 #include "tools/vxc/typed/show.h"

@@ -6,7 +6,7 @@
 #include "base/system/clock.h"
 #include "client/payload/payload.h"
 #include "tools/vxc/data/namespace.h"
-#include "tools/vxc/text/start_line.h"
+#include "tools/vxc/text/cmdline.h"
 #include "tools/vxc/text/text.h"
 
 #include <stdlib.h>

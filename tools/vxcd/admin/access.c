@@ -2,8 +2,8 @@
 
 #include "base/text/endpoint.h"
 #include "base/text/json_view.h"
-#include "node/local/visitor.h"
-#include "node/monitor/probe.h"
+#include "node/local/http_visitor.h"
+#include "node/monitor/status_probe.h"
 
 #include <stdio.h>
 #include <string.h>

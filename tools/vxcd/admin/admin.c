@@ -7,14 +7,14 @@
 #include "base/text/json_view.h"
 #include "https.h"
 #include "listen.h"
-#include "node/local/visitor.h"
+#include "node/local/http_visitor.h"
 #include "node/monitor/checks.h"
 #include "node/monitor/monitor.h"
-#include "node/monitor/probe.h"
+#include "node/monitor/status_probe.h"
 #include "node/node_internal.h"
-#include "page.h"
 #include "request.h"
 #include "server.h"
+#include "tools/vxcd/admin/web_ui/web_ui.h"
 
 #include <stdio.h>
 #include <string.h>

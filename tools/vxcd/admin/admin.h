@@ -7,10 +7,11 @@
  *     GET /startupz    whether the node has caught up with its cluster since it started
  *     GET /primaryz    whether the node is the primary
  *     GET /v1/status   the same as vxc status -o json
- *     GET /            the web UI (page.h), with /v1/page and /v1/view
+ *     GET /            the web UI (web_ui/web_ui.h), with /v1/page and /v1/view
  *
- * The server is read-only, has its own thread, and queries the node with a timeout (probe.h). So it
- * reports a hung node within a second, and no request can block the node.
+ * The server is read-only, has its own thread, and queries the node with a timeout
+ * (monitor/status_probe.h). So it reports a hung node within a second, and no request can block the
+ * node.
  */
 #ifndef VXC_TOOLS_VXCD_ADMIN_H
 #define VXC_TOOLS_VXCD_ADMIN_H

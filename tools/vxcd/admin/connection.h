@@ -8,8 +8,8 @@
 #ifndef VXC_TOOLS_VXCD_CONNECTION_H
 #define VXC_TOOLS_VXCD_CONNECTION_H
 
+#include "eviction_list.h"
 #include "https.h"
-#include "visitors.h"
 
 #include <stddef.h>
 

@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "fsm/cluster/intended.h"
+#include "fsm/cluster/intended_topology.h"
 #include "fsm/offline/restore.h"
 
 static const uint8_t NEW_ID[16] = {9, 8, 7, 6, 5, 4, 3, 2, 1};

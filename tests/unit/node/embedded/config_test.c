@@ -1,7 +1,7 @@
 /* The opaque configuration, and the options that struct vxc_node_options has no field for. */
 #include "unit/node/embedded_fixture.h"
 
-#include "node/config/view.h"
+#include "node/config/inspect.h"
 #include "node/node_internal.h"
 
 #include <stdio.h>

@@ -7,7 +7,7 @@ const namespaceCell = (text) => cell(text ?? "", () => [namespaceName(text)]);
 
 // ---- connections ----
 
-/* A member that serves the web UI polls the others under the name of that command (admin/page_poller.c). */
+/* A member that serves the web UI polls the others under the name of that command (admin/web_ui/poller.c). */
 const isPoller = (c) => c.name === "vxc status" && c.process?.program === "vxcd";
 
 function connectionCells(c) {

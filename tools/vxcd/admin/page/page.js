@@ -1,4 +1,4 @@
-/* The page asks its node once a second for v1/page (page.c says what is in it) and shows that. Its
+/* The page asks its node once a second for v1/page (web_ui/web_ui.c says what is in it) and shows that. Its
  * addresses are relative: a proxy may have it below a path of its own. */
 
 const EVERY_MS = 1000;

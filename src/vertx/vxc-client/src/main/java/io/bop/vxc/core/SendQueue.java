@@ -9,7 +9,7 @@ import io.bop.vxc.wire.Kind;
 import java.util.Random;
 
 /**
- * The order in which calls are sent and resent, and the backoff, like {@code src/client/core/send.c}.
+ * The order in which calls are sent and resent, and the backoff, like {@code src/client/core/send_queue.c}.
  *
  * <p>A call is sent when it is {@linkplain PendingList#next next} and the window has space. A refused call stays in its
  * place. If it is a write, sending stops until all requests in flight are answered and the backoff has passed, and then
