@@ -56,7 +56,7 @@ static void connection_pause_flags_that_contradict_the_callers_state_are_detecte
     assert_detects(vxc_caller_set_pause(c, VXC_PAUSE_LEAVING, true), "leave_reason");
     assert_detects(vxc_caller_set_pause(c, VXC_PAUSE_REPLIES, true), "vxc_delivery_is_full");
     assert_detects(vxc_caller_set_pause(c, VXC_PAUSE_WRITE_QUEUE, true), "waiting_size");
-    assert_detects(vxc_caller_set_pause(c, VXC_PAUSE_DISK_STALL, true), "VXC_PAUSE_COLD");
+    assert_detects(vxc_caller_set_pause(c, VXC_PAUSE_DISK_STALL, true), "VXC_PAUSE_DISK_STALL");
     assert_detects(c->lease->expiring = true, "is_expiring");
     assert_detects(c->produced_bytes = VXC_BACKLOG_PRODUCER_BYTES, "is_producer");
     assert_detects(vxc_conn_pause(c->conn), "vxc_conn_is_paused");
