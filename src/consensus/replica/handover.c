@@ -116,6 +116,15 @@ static int check_transferee(const struct vxc_replica *replica, uint64_t id, stru
     if (!vxc_replica_member_is_up(replica, id)) {
         return vxc_error_set(err, VXC_EINVAL, "member %" PRIu64 " is unreachable", id);
     }
+    /* A member that cannot store this term sends no report, and so would appear unimpaired. */
+    if (replica->ready && !has_health_report_in_term(replica, vxc_replica_peer(replica, id)) &&
+        vxc_engine_match_index(replica->engine, id) == 0 &&
+        !VXC_PLANTED(transfer_to_member_of_earlier_term)) {
+        return vxc_error_set(err, VXC_EBUSY,
+                             "member %" PRIu64 " has not followed this primary yet, and its disk "
+                             "may be hung or full; choose another member, or retry",
+                             id);
+    }
     impairment = impairment_of(replica, vxc_replica_peer(replica, id));
     if (impairment > replica->fitness.impairment) {
         return vxc_error_set(err, VXC_EBUSY,

@@ -101,6 +101,37 @@ static void a_primary_whose_disk_hangs_is_replaced(void **state)
     cluster_destroy(&c);
 }
 
+static void a_transfer_to_a_former_primary_is_refused_while_its_disk_hangs(void **state)
+{
+    struct vxc_error err = {0};
+    struct cluster c;
+    struct write write;
+    uint64_t id, next;
+
+    (void)state;
+    cluster_create_of(&c, 3);
+    id = primary(&c);
+    settle(&c);
+    hang(&c, id);
+    assert_int_equal(world_put(&c.worlds[id], &write, "a", vxc_slice_of_string("1")), 0);
+    turns(&c, HANG_TURNS);
+    next = primary(&c);
+    assert_int_not_equal(next, id);
+    /* Any message makes it reachable, even one of its own, earlier term. */
+    const struct vxc_peer_message report = {
+        .type = VXC_PEER_REPORT, .peer = id, .report.term = status_of(&c, id).term};
+    assert_int_equal(vxc_replica_receive(c.worlds[next].replica, &report), 0);
+    assert_int_equal(vxc_replica_transfer(c.worlds[next].replica, id, &err), VXC_EBUSY);
+    put(&c, next, "b", "2");
+
+    answer(id);
+    turns(&c, HANG_TURNS);
+    assert_int_equal(vxc_replica_transfer(c.worlds[next].replica, id, &err), 0);
+    turns(&c, TURNS_S);
+    assert_int_equal(primary(&c), id);
+    cluster_destroy(&c);
+}
+
 /* Each flush takes 500 ms, as many as there are. */
 static void a_slow_disk_causes_no_election(void **state)
 {
@@ -288,6 +319,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_primary_whose_disk_hangs_is_replaced),
+        cmocka_unit_test(a_transfer_to_a_former_primary_is_refused_while_its_disk_hangs),
         cmocka_unit_test(a_slow_disk_causes_no_election),
         cmocka_unit_test(the_primary_is_kept_if_all_disks_hang),
         cmocka_unit_test(a_follower_whose_disk_hangs_neither_votes_nor_is_elected),
