@@ -127,20 +127,20 @@ static void poll_members(struct vxc_replica *replica, uint64_t now_ms)
         const bool promises =
             f->phase == VXC_FAILOVER_PROMISE && vxc_replica_members_share_site(replica, id, self) &&
             (vxc_failover_has_voter(&f->request, id) || VXC_PLANTED(failover_standby_promises));
-        const struct vxc_peer_failover_poll poll = {.attempt = f->nonce + now_ms,
-                                                    .promise_term = promises ? f->request.term : 0,
-                                                    .dry_run =
-                                                        (f->flags & VXC_FAILOVER_DRY_RUN) != 0};
+        const struct vxc_peer_failover_poll request = {
+            .attempt = f->nonce + now_ms,
+            .promise_term = promises ? f->request.term : 0,
+            .dry_run = (f->flags & VXC_FAILOVER_DRY_RUN) != 0};
 
         if (id == self) {
             const struct vxc_peer_failover_poll_result own =
-                vxc_replica_on_failover_poll(replica, id, &poll);
+                vxc_replica_on_failover_poll(replica, id, &request);
 
             vxc_replica_on_failover_poll_result(replica, id, &own);
         } else {
-            vxc_replica_push_message(
-                replica, id,
-                (struct vxc_peer_message){.type = VXC_PEER_FAILOVER_POLL, .failover_poll = poll});
+            vxc_replica_push_message(replica, id,
+                                     (struct vxc_peer_message){.type = VXC_PEER_FAILOVER_POLL,
+                                                               .failover_poll = request});
         }
     }
 }
