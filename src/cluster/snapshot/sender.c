@@ -274,23 +274,43 @@ static bool must_send_unthrottled(const struct vxc_snapshot_sender *s,
 
 /* ---- the offer ---- */
 
-/* Offers the last commit to the peer's engine. The snapshot is made only when the peer requests it,
- * possibly from another member, and ends at that commit or later. */
-static void offer_snapshot_to_peer(struct vxc_snapshot_sender *s, struct receiving_peer *c)
+/* What to offer: the snapshot in transfer, which a restarted peer can resume only if it is not
+ * offered a later one; otherwise the last commit. The configuration is borrowed for this turn. */
+static struct vxc_log_base choose_offer(const struct vxc_snapshot_sender *s,
+                                        const struct receiving_peer *c)
 {
+    const struct vxc_snapshot_metadata *info = c->view.metadata;
     const struct vxc_store_meta *meta = vxc_store_meta(s->store);
 
+    if (info != NULL && info->applied_index >= vxc_replica_base_index(s->replica) &&
+        !VXC_PLANTED(offer_passes_snapshot_in_transfer)) {
+        return (struct vxc_log_base){.index = info->applied_index,
+                                     .term = info->applied_term,
+                                     .configuration_index = info->configuration_index,
+                                     .configuration =
+                                         vxc_slice(info->configuration, info->configuration_size)};
+    }
+    return (struct vxc_log_base){.index = meta->applied_index,
+                                 .term = meta->applied_term,
+                                 .configuration_index = meta->configuration_index,
+                                 .configuration = meta->configuration};
+}
+
+/* Offers a snapshot to the peer's engine. It is made only when the peer requests it, possibly from
+ * another member, and ends at the offered entry or later. */
+static void offer_snapshot_to_peer(struct vxc_snapshot_sender *s, struct receiving_peer *c)
+{
     if (c->offer.index == 0 || c->offer.index < vxc_replica_base_index(s->replica)) {
+        const struct vxc_log_base offer = choose_offer(s, c);
+
         vxc_buffer_clear(&c->configuration);
-        if (meta->configuration.size == 0 || is_remote_transfer_postponed(s, c) ||
-            vxc_buffer_append(&c->configuration, meta->configuration.data,
-                              meta->configuration.size) != 0) {
+        if (offer.configuration.size == 0 || is_remote_transfer_postponed(s, c) ||
+            vxc_buffer_append(&c->configuration, offer.configuration.data,
+                              offer.configuration.size) != 0) {
             return;
         }
-        c->offer = (struct vxc_log_base){.index = meta->applied_index,
-                                         .term = meta->applied_term,
-                                         .configuration_index = meta->configuration_index,
-                                         .configuration = vxc_buffer_slice(&c->configuration)};
+        c->offer = offer;
+        c->offer.configuration = vxc_buffer_slice(&c->configuration);
         c->held_index = c->held_index != 0 ? c->held_index : c->offer.index;
     }
     c->needs_offer = false;
@@ -499,14 +519,14 @@ void vxc_snapshot_sender_on_message(struct vxc_snapshot_sender *s, uint64_t peer
 
 static void advance_transfer(struct vxc_snapshot_sender *s, struct receiving_peer *c)
 {
-    if (c->needs_offer && now_ms(s) - c->offered_ms >= OFFER_MS) {
-        offer_snapshot_to_peer(s, c);
-    }
     if (c->id != 0 && must_send_unthrottled(s, c)) {
         vxc_snapshot_jobs_unthrottle(s->snapshots);
     }
     if (c->id != 0) {
         poll_snapshot(s, c);
+    }
+    if (c->needs_offer && now_ms(s) - c->offered_ms >= OFFER_MS) {
+        offer_snapshot_to_peer(s, c);
     }
     if (c->is_waiting && !can_reuse_snapshot_for_request(s, c)) {
         drop_snapshot(s, c, "the peer needs a new snapshot");

@@ -61,7 +61,9 @@ for attempt in 1 2 3 4 5; do
     check 'some of it arrives' eventually has_some
     member_kill "$backup"
     had=$(arrived) # a write that was under way has ended
-    if [ "$had" -gt 0 ] && ! member_said image_fetched "$backup"; then break; fi
+    if [ "$had" -gt 0 ] && [ -e "$work/$backup/incoming/image.source" ] && ! member_said image_fetched "$backup"; then
+        break
+    fi
     [ "$attempt" -lt 5 ] || give_up 'the transfer is interrupted'
     writer_end
     member_start "$backup"

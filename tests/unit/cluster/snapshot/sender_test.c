@@ -698,6 +698,42 @@ static uint64_t install_behind(struct world *w)
     return w->match_index;
 }
 
+/* A restarted peer requests at least the offered index, so a later one would restart its transfer.
+ */
+static void a_repeated_offer_names_the_snapshot_in_transfer_after_a_compaction(void **state)
+{
+    struct world w;
+    uint64_t first_offer, index;
+
+    (void)state;
+    make_world(&w);
+    attach(&w);
+    put_much(&w, 20);
+    vxc_replica_commit_and_wait(w.place.node->replica);
+    first_offer = applied(&w);
+    vxc_snapshot_sender_on_peer_behind(w.supply, FIRST_PEER);
+    w.ahead_ms += VXC_PEER_SNAPSHOT_RETRY_MS;
+    turn(&w);
+    assert_int_equal(offered_index, first_offer);
+    write_until_synced_behind(&w, first_offer);
+    fetch(&w, 0, first_offer);
+    turn_until(&w, 0, VXC_FETCH_READY);
+    index = vxc_snapshot_sender_newest_index(w.supply);
+    put_much(&w, 20);
+    vxc_replica_commit_and_wait(w.place.node->replica);
+    for (const time_t start_s = test_now_s();
+         vxc_replica_base_index(w.place.node->replica) <= first_offer; test_check_hang(start_s)) {
+        turn(&w);
+    }
+
+    vxc_snapshot_sender_on_peer_behind(w.supply, FIRST_PEER);
+    w.ahead_ms += VXC_PEER_SNAPSHOT_RETRY_MS;
+    turn(&w);
+    assert_int_equal(offered_index, index);
+    offered_index = 0;
+    unmake_world(&w);
+}
+
 static void the_log_is_held_until_the_peer_has_replayed_it(void **state)
 {
     struct world w;
@@ -859,6 +895,7 @@ int main(void)
         cmocka_unit_test(invalid_read_requests_do_not_disturb_a_transfer),
         cmocka_unit_test(low_disk_space_drops_a_cross_site_snapshot_with_retry_backoff),
         cmocka_unit_test(the_log_held_for_a_cross_site_snapshot_is_bounded_by_the_retention),
+        cmocka_unit_test(a_repeated_offer_names_the_snapshot_in_transfer_after_a_compaction),
         cmocka_unit_test(the_log_is_held_until_the_peer_has_replayed_it),
         cmocka_unit_test(low_disk_space_releases_the_log_held_for_a_peer_that_installed_a_snapshot),
         cmocka_unit_test(
