@@ -9,11 +9,10 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <sys/mman.h>
-#include <sys/stat.h>
-#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include "base/memory.h"
+#include "base/system/file_locks.h"
 
 enum {
     REPLACE_ATTEMPTS_MAX = 32, /* another program may create the file again each time */
@@ -259,34 +258,17 @@ void vxc_lmdb_lock_close(struct vxc_lmdb_lock *lock)
 int vxc_lmdb_lock_translate_reader_pid(const char *path, int pid)
 {
     char file[PATH_MAX + sizeof "/lock.mdb"];
-    char line[256];
-    struct stat st;
+    struct vxc_file_lock_iterator locks;
+    struct vxc_file_lock lock;
     int found = 0;
-    FILE *locks;
 
     (void)snprintf(file, sizeof file, "%s/lock.mdb", path);
-    locks = stat(file, &st) == 0 ? fopen("/proc/locks", "re") : NULL;
-    while (locks != NULL && fgets(line, sizeof line, locks) != NULL) {
-        unsigned device_major;
-        unsigned device_minor;
-        uintmax_t inode;
-        long byte;
-        int holder;
-
-        /* "3: POSIX  ADVISORY  WRITE 4711 08:02:131 17 17" */
-        /* NOLINTNEXTLINE(cert-err34-c): the kernel's numbers cannot overflow */
-        if (sscanf(line, "%*d: POSIX %*s %*s %d %x:%x:%ju %ld", &holder, &device_major,
-                   &device_minor, &inode, &byte) != 5 ||
-            inode != st.st_ino || byte != pid) {
-            continue;
-        }
-        /* The device only breaks ties: on btrfs and overlayfs, stat() can report another one. */
-        if (found == 0 || makedev(device_major, device_minor) == st.st_dev) {
-            found = holder;
+    vxc_file_locks_open(&locks, file);
+    while (vxc_file_locks_next(&locks, &lock)) {
+        if (lock.is_posix && lock.first_byte == pid && (found == 0 || lock.is_on_same_device)) {
+            found = lock.pid;
         }
     }
-    if (locks != NULL) {
-        (void)fclose(locks); /* opened for reading */
-    }
+    vxc_file_locks_close(&locks);
     return found;
 }

@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "base/memory.h"
+#include "base/system/file_locks.h"
 #include "tools/vxc/text/cmdline.h"
 
 #include <dirent.h>
@@ -80,34 +81,21 @@ static bool process_may_have_file_open(int pid, const struct stat *file)
 /* Returns the pid that holds the directory's lock, as seen in this pid namespace, or 0. */
 static int find_lock_holder(const char *data)
 {
-    char path[PATH_MAX + 16], line[256];
+    char path[PATH_MAX + 16];
+    struct vxc_file_lock_iterator locks;
+    struct vxc_file_lock lock;
     int holder = 0;
-    struct stat st;
-    FILE *locks;
 
     (void)snprintf(path, sizeof path, "%s/lock", data);
-    locks = stat(path, &st) == 0 ? fopen("/proc/locks", "re") : NULL;
-    while (locks != NULL && fgets(line, sizeof line, locks) != NULL) {
-        unsigned device_major, device_minor;
-        unsigned long long inode;
-        int pid;
-
-        /* "3: FLOCK  ADVISORY  WRITE 4711 08:02:131 0 EOF" */
-        /* NOLINTNEXTLINE(cert-err34-c): the kernel's numbers cannot overflow */
-        if (sscanf(line, "%*d: FLOCK %*s WRITE %d %x:%x:%llu", &pid, &device_major, &device_minor,
-                   &inode) != 4 ||
-            inode != st.st_ino || pid <= 0) {
-            continue;
-        }
-        /* On btrfs and overlayfs, stat() can report a different device than /proc/locks. */
-        if (makedev(device_major, device_minor) == st.st_dev ||
-            (holder == 0 && process_may_have_file_open(pid, &st))) {
-            holder = pid;
+    vxc_file_locks_open(&locks, path);
+    while (vxc_file_locks_next(&locks, &lock)) {
+        if (lock.is_flock && lock.is_exclusive && lock.pid > 0 &&
+            (lock.is_on_same_device ||
+             (holder == 0 && process_may_have_file_open(lock.pid, &locks.file)))) {
+            holder = lock.pid;
         }
     }
-    if (locks != NULL) {
-        (void)fclose(locks); /* opened for reading */
-    }
+    vxc_file_locks_close(&locks);
     return holder;
 }
 
