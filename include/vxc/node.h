@@ -44,8 +44,10 @@
  * fsync of the Raft log fails or an internal check fails, the library terminates the process,
  * because the contents of the disk are then unknown. The next start recovers from the disk.
  *
- * The library installs no signal handlers unless asked to, and never raises SIGPIPE. Its only
- * output is the server log and, when it terminates the process, the reason on standard error.
+ * The library installs no signal handlers unless asked to, with one exception: on a copy-on-write
+ * file system it handles the SIGBUS that a full disk can raise, and passes other faults to the
+ * previous handler. It never raises SIGPIPE. Its only output is the server log and, when it
+ * terminates the process, the reason on standard error.
  *
  * The Raft log uses io_uring, which can interrupt a blocking system call on a thread that started
  * or drove a node, even shortly after the node is freed. As with a signal, retry after EINTR or a
@@ -216,8 +218,8 @@ int vxc_node_ended(const struct vxc_node *node, struct vxc_error *err);
  * does not listen. The string is valid until the node is freed. Thread-safe. */
 const char *vxc_node_address(const struct vxc_node *node);
 
-/* Drives the node on a new thread, which has all signals blocked. Errors: VXC_EINVAL (not started,
- * or already driven). */
+/* Drives the node on a new thread, which blocks all signals but the SIGBUS described above. Errors:
+ * VXC_EINVAL (not started, or already driven). */
 int vxc_node_spawn(struct vxc_node *node, struct vxc_error *err);
 /* Waits for the spawned thread to exit, which it does when the node stops. Does nothing if the node
  * was not spawned. */
