@@ -32,8 +32,8 @@
 #define VXC_CONNECTION_PAGE_ROWS_MAX 1000u /* rows per page, each at most about 1 KiB */
 
 /* ---- the client ---- */
-/* Smallest value, in bytes, that the client sends without copying it. Copying a smaller one costs
- * less than its own iovec. */
+/* Smallest value, in bytes, that VXC_REQUEST_BORROW sends without a copy. Copying a smaller one
+ * costs less than its own iovec. */
 #define VXC_CLIENT_BORROW_SIZE_MIN (16u * VXC_KIB)
 /* member addresses that a client learns in addition to its endpoints: a whole cluster */
 #define VXC_CLIENT_LEARNED_MAX 16u
@@ -146,9 +146,9 @@
 #define VXC_CLIENT_WINDOW_BYTES_MIN (64u * VXC_KIB)
 /* bytes in flight until a latency has been measured: one second of the slowest supported link */
 #define VXC_CLIENT_WINDOW_BYTES_FIRST (1u * VXC_MIB)
-/* Reads that a client may have in flight before it knows the response sizes. Each response adds
- * GROWTH times the number of reads that were in flight ahead of its request, which allows 4,096
- * after four round trips. */
+/* Reads that a client may have in flight before it knows the response sizes. A response raises the
+ * limit to MIN plus GROWTH times the reads that were in flight ahead of its request, which allows
+ * 4,096 in four round trips. */
 #define VXC_CLIENT_WINDOW_READS_MIN    16u
 #define VXC_CLIENT_WINDOW_READS_GROWTH 8u
 /* ms that a client's requests may queue behind each other once they are sent: enough to keep a
@@ -319,9 +319,9 @@
 /* The pause after trimming the heap, as a multiple of its duration, so that trimming takes at most
  * a fifth of the event loop's time. */
 #define VXC_TRIM_PAUSE_FACTOR 4u
-/* The pause in deleting marked rows after their checkpoint, as a multiple of the time that the
- * members took to commit it, so that the slowest disk sets the pace. The maximum keeps one stalled
- * commit from delaying the deletion. */
+/* The pause in deleting expired and marked rows after their checkpoint, as a multiple of the time
+ * that the voters took to commit it, so that the slowest disk sets the pace. The maximum keeps one
+ * stalled commit from delaying the deletion. */
 #define VXC_RECLAIM_PAUSE_FACTOR 1u
 #define VXC_RECLAIM_PAUSE_MS_MAX 1000u
 

@@ -108,7 +108,7 @@ enum vxc_op_allowed_nesting {
 enum vxc_op_trait {
     VXC_TRAIT_LOCAL = 1 << 0,  /* a node in any role serves it */
     VXC_TRAIT_BLOCKS = 1 << 1, /* later requests of the connection wait for it */
-    VXC_TRAIT_GUEST = 1 << 2, /* allowed on a guest connection, above the node's connection limit */
+    VXC_TRAIT_GUEST = 1 << 2,  /* allowed for the vxc tool above the node's connection limit */
     /* Served even above the user's connection limit: a client needs it to find the primary, or an
      * operator to remove a limit on itself. */
     VXC_TRAIT_UNLIMITED = 1 << 3,

@@ -340,9 +340,8 @@ static bool remote_lacks_tls(const struct vxc_conn *conn)
 static void note_plaintext_fallback(struct vxc_conn *conn)
 {
     struct vxc_listener *l = conn->listener;
-    char *slot = l->tls.plaintext_addresses[conn->id %
-                                            /* the entry to overwrite if none is free */
-                                            VXC_TLS_PLAINTEXT_ADDRESSES_MAX];
+    /* the entry to overwrite if none is free */
+    char *slot = l->tls.plaintext_addresses[conn->id % VXC_TLS_PLAINTEXT_ADDRESSES_MAX];
 
     for (size_t i = 0; i < VXC_TLS_PLAINTEXT_ADDRESSES_MAX; i++) {
         if (l->tls.plaintext_addresses[i][0] == '\0') {

@@ -39,10 +39,8 @@
 #include <stdint.h>
 
 enum {
-    VXC_WRITE_BEHIND_MANY_ROWS =
-        /* changed rows that indicate a heavy load: more than one sequential client produces per
-         * commit */
-    10000,
+    /* changed rows that indicate a heavy load: more than a sequential client produces per commit */
+    VXC_WRITE_BEHIND_MANY_ROWS = 10000,
     VXC_WRITE_BEHIND_TRICKLE_MS =
         1500, /* dump tools see a change after at most this time plus one commit */
     /* Under heavy load, the age limit is the time to rewrite the changed pages at this rate, within
@@ -174,7 +172,8 @@ bool vxc_write_behind_awaits_disk(const struct vxc_write_behind *write_behind);
 /* Bytes of log that the synced state does not cover. */
 uint64_t vxc_write_behind_unsynced_log_bytes(const struct vxc_write_behind *write_behind);
 
-/* 100 until the changed rows or the unsynced log use half of their budget, then falling to 0. */
+/* 100 until the unsynced log or, during a commit, the changed rows use half of their budget, then
+ * falling to 0. */
 int vxc_write_behind_admission_percent(const struct vxc_write_behind *write_behind);
 
 /* Whether the changed rows or the unsynced log have reached their budget, so that no growth is

@@ -64,7 +64,7 @@ static bool has_faster_log(const struct vxc_handover_facts *facts,
     if (facts->log_ms >= facts->slow_ms) {
         return is_much_faster_than_primary(log_ms, facts->log_ms);
     }
-    /* If the primary's disk only limits throughput, require twice the duration and twice the
+    /* If the primary's disk only limits throughput, require that to last hang_ms, and twice the
      * speedup, because writes pile up at the slowest of several similar disks. */
     return (facts->impaired_ms >= facts->hang_ms || VXC_PLANTED(handover_for_throughput_early)) &&
            is_much_faster_than_primary(log_ms, facts->log_ms /

@@ -32,7 +32,7 @@ struct vxc_handover_follower {
     bool is_ahead;      /* it has stored entries that the primary has not */
     bool is_far_behind; /* it would not catch up before a transfer times out */
     bool had_slow_log;  /* it has reported a slow log within the last `slow_ms` */
-    /* more clients can reach only this follower than the primary serves */
+    /* clients that reach this follower but not the primary outnumber the primary's clients */
     bool has_stranded_clients;
     uint64_t match_index;
 };

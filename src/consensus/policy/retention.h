@@ -21,7 +21,7 @@ struct vxc_replica;
  * the disk free for the next backup. */
 void vxc_replica_set_last_backup(struct vxc_replica *replica, uint64_t index, uint64_t space_bytes);
 
-/* Bytes of log retained below the base, excluding the one segment that is always kept. */
+/* Bytes of log retained below the base, excluding the one segment kept by default. */
 uint64_t vxc_replica_retained_bytes(const struct vxc_replica *replica);
 /* Bytes of retained log that remote standbys need. */
 uint64_t vxc_replica_remote_retained_bytes(const struct vxc_replica *replica);

@@ -169,7 +169,7 @@ static uint64_t last_appliable_index(const struct vxc_replica *replica)
     return commit < durable ? commit : durable;
 }
 
-/* A single node saves the extra write that records such an entry as durable: if corruption then
+/* A single node omits the extra write that records such an entry as durable: if corruption then
  * cuts it from the log, only its timestamp is lost. In a cluster, other members rely on the
  * entry. */
 static void on_time_only_entry_applied(struct vxc_replica *replica, uint64_t time_ms)

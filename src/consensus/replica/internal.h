@@ -164,7 +164,7 @@ struct vxc_replica_report_times {
 struct vxc_replica_fitness {
     struct vxc_stage_delay log, quorum, apply, commit;
     uint64_t largest_index, largest_size; /* the entry in flight with the largest commands */
-    /* clients that reach this primary, and clients that reach only this follower */
+    /* clients that reach this primary, and clients that reach this follower but not the primary */
     uint32_t served, stranded;
     uint64_t stranded_term; /* the term in which `stranded` was counted */
     struct vxc_debounced_condition

@@ -244,7 +244,7 @@ uint64_t vxc_replica_default_trailing_log_bytes(const struct vxc_replica *replic
     return replica->space.known ? replica->space.disk.segment : VXC_LOG_TRAILING_SIZE;
 }
 
-/* With initial-size segments or a nearly full disk, only what members and backups need is kept. */
+/* Initial-size segments keep only what members and backups need; a nearly full disk, nothing. */
 static uint64_t log_bytes_to_keep_below_base(const struct vxc_replica *replica, uint64_t base_index)
 {
     return vxc_max_u64(
