@@ -127,8 +127,8 @@ bool vxc_fsm_is_paused(const struct vxc_fsm *fsm);
 /* Resumes the paused entry. Errors as for vxc_fsm_apply(). */
 int vxc_fsm_resume_entry(struct vxc_fsm *fsm, struct vxc_error *err);
 /* Whether a client's read may run now. While an entry is paused, only `data` (maps, sets,
- * multimaps, counters) is readable, and only if the entry is in its first command and that command
- * changes no data. */
+ * multimaps, counters) is readable, and only if the entry is in its first command, so that none
+ * of it is acknowledged yet, and that command changes no data. */
 bool vxc_fsm_can_read(const struct vxc_fsm *fsm, bool data);
 /* True when the command will probably pause, and should therefore be the first of its entry. */
 bool vxc_fsm_is_long_command(struct vxc_fsm *fsm, const struct vxc_command *command);
@@ -149,7 +149,7 @@ void vxc_fsm_flush(struct vxc_fsm *fsm, struct vxc_store_meta *meta);
 
 unsigned vxc_fsm_format(const struct vxc_fsm *fsm);
 uint64_t vxc_fsm_applied_index(const struct vxc_fsm *fsm);
-/* cluster time, held back while due deadlines are unprocessed */
+/* cluster time, held back while due deadlines (from format 6, only lock waits) are unprocessed */
 uint64_t vxc_fsm_time_ms(const struct vxc_fsm *fsm);
 /* Stamp of the last entry; a new primary continues from it. */
 uint64_t vxc_fsm_stamp_ms(const struct vxc_fsm *fsm);

@@ -30,10 +30,9 @@ enum {
     AT_TOKEN_OFFSET = 56,
     AT_ENTRY_SIZE = 60,
     FLAG_STARTED = 1,
-    CLOCK_DIFFERENCE_MAX_US =
-        /* a minute; a smaller difference between the wall clock and mtime may be rounding or a slow
-         * disk */
-    60000000,
+    /* a minute; a smaller difference between the wall clock and mtime may be rounding or a slow
+     * disk */
+    CLOCK_DIFFERENCE_MAX_US = 60000000,
 };
 
 static const uint8_t magic[8] = "VXCREST\n";

@@ -439,7 +439,7 @@ int vxc_snapshot_next_object(struct vxc_store *store, enum vxc_database db, uint
     int rv;
 
     /* Skip to the next id if the first row is not a header: those are leftover elements of a
-     * cleared object. */
+     * destroyed object. */
     for (;;) {
         vxc_row_key_begin(&key);
         vxc_row_key_append_u64(&key, from);

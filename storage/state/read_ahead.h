@@ -34,8 +34,9 @@ struct vxc_read_ahead {
     uint64_t faults; /* the thread's major page faults after the previous step */
 };
 
-/* For a one-time scan such as a snapshot, pass LMDB's map in `file` (borrowed): the pages that it
- * reads are then dropped from the page cache after use (disk/page_cache.h). Otherwise pass NULL. */
+/* For a one-time scan such as a snapshot, pass LMDB's map in `file` (borrowed): pages that it reads
+ * beyond the spare memory are then dropped from the page cache after use (disk/page_cache.h).
+ * Otherwise pass NULL. */
 void vxc_read_ahead_init(struct vxc_read_ahead *ahead, MDB_env *env,
                          const struct vxc_mapped_file *file);
 /* Call before LMDB's map is unmapped. */

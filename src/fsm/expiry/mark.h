@@ -62,7 +62,7 @@ struct vxc_mark {
 
 struct vxc_marks {
     struct vxc_mark *by_key;
-    TAILQ_HEAD(, vxc_mark) queue; /* order of reclaiming; served marks move to the back */
+    TAILQ_HEAD(, vxc_mark) queue; /* each planned RECLAIM moves its first mark to the back */
     LIST_HEAD(, vxc_mark) dirty;
     uint32_t counts[VXC_MARK_KINDS_END];
     /* count of NAMES marks per prefix size */
@@ -78,8 +78,8 @@ static inline bool vxc_marks_exist(const struct vxc_fsm *fsm, enum vxc_mark_kind
     return fsm->marks->counts[kind] != 0;
 }
 
-/* The version for a row written now. It is the log index, or higher if this entry has added a mark,
- * so that the mark does not cover the new row. */
+/* The version for a row written now. It is the log index, or the newest mark's version if that is
+ * higher, so that no existing mark covers the new row. */
 static inline uint64_t vxc_fsm_current_row_version(const struct vxc_fsm *fsm)
 {
     return fsm->index > fsm->version_min ? fsm->index : fsm->version_min;

@@ -28,6 +28,7 @@ struct vxc_skip_range {
 /* Returns the range with this start, or NULL. `skips` may be NULL. */
 struct vxc_skip_range *vxc_skip_cache_find(struct vxc_skip_cache *skips,
                                            const struct vxc_scan_start *start);
+/* Whether any range starts in this row's object and generation. */
 bool vxc_skip_cache_has_range_in_object(const struct vxc_skip_cache *skips,
                                         const struct vxc_row_key *row);
 /* Returns the range with this start, else a reusable slot, else NULL. Allocates *skips on

@@ -37,7 +37,7 @@ static void advise_map(struct vxc_store *store)
     }
 }
 
-/* False for an offline tool, which serves no requests: its mapping keeps the advice of
+/* False for a read-only store, which serves no requests: its mapping keeps the advice of
  * MDB_NORDAHEAD. */
 static bool should_manage_page_cache(const struct vxc_store *store)
 {

@@ -193,7 +193,8 @@ struct vxc_store_reader vxc_store_oldest_reader(const struct vxc_store *store);
 
 /* ---- disk space (space.c) ---- */
 
-/* Detects whether an earlier run has already preallocated the whole reserve. */
+/* Selects the whole reserve instead of first_reserve_bytes if the file, including its preallocated
+ * space, is already as large as the whole reserve. */
 void vxc_store_detect_full_reserve(struct vxc_store *store);
 /* Preallocates as much of the reserve as the disk has space for. Takes and returns the value of
  * allocated_bytes. Storage thread, or before it starts. */
