@@ -178,8 +178,8 @@ void vxc_cluster_accept(struct vxc_cluster *cluster, struct vxc_conn *conn,
 /* Responds to a first frame with an error, on a connection that is about to be closed. */
 void vxc_peer_send_error(struct vxc_conn *conn, uint32_t request_id, int code, const char *text);
 
-/* Reports that discovery has reached an authenticated node at `address`. If it is a member of this
- * cluster, the address is used for dialing it; if it has another cluster id, a conflict is
+/* Reports that discovery has reached an authenticated node at `address`. If it is an unconnected
+ * member of this cluster, it may be dialed there; if it has another cluster id, a conflict is
  * reported. */
 void vxc_cluster_on_node_discovered(struct vxc_cluster *cluster, uint64_t node_id,
                                     const uint8_t cluster_id[VXC_CLUSTER_ID_SIZE],

@@ -391,7 +391,7 @@ bool vxc_link_must_drop_vote_message(const struct link *link, uint16_t kind);
  * would not learn of a refusal. */
 bool vxc_cluster_is_founding_without_peer(struct vxc_cluster *c, uint64_t peer);
 
-/* Records that the peer has another cluster id or founder list. The record lasts
+/* Records that the peer has another cluster id, founder list, restore or failover. The record lasts
  * VXC_PEER_CONFLICT_MS. */
 void vxc_cluster_report_conflict(struct vxc_cluster *c, uint64_t peer, const char *text);
 /* Like vxc_cluster_report_conflict(), for a peer that dialed this node. An anonymous one does not
@@ -405,7 +405,8 @@ void vxc_cluster_clear_conflicts(struct vxc_cluster *c, uint64_t accepted_peer);
 
 /* On the primary, proposes the sites that members claim. Returns true if it proposed any. */
 bool vxc_cluster_record_sites(struct vxc_cluster *c, uint64_t now_ms);
-/* If a failover has removed the dialer, sends peer_fence, closes the link and returns true. */
+/* If a failover has removed the authenticated dialer, sends peer_fence, closes the link and returns
+ * true. */
 bool vxc_link_reject_if_removed_by_failover(struct link *link);
 void vxc_link_on_failover_removal(struct link *link, struct vxc_slice payload);
 /* Handles the epoch errors of vxc_replica_receive() and returns 0. Returns other codes

@@ -748,7 +748,7 @@ bool vxc_session_on_result(struct vxc_pending_request *request, const struct vxc
 /* Whether `secret` is the session's. Compares in constant time. */
 bool vxc_session_has_secret(const struct vxc_session_view *view, struct vxc_slice secret);
 
-/* Saves in the lease which events the caller's user may have replayed. */
+/* Saves in the lease which events may be replayed to the caller's user. */
 void vxc_session_save_permitted_events(const struct vxc_caller *caller);
 
 /* Starts the lease of a new session, even if its connection has closed. */

@@ -142,8 +142,8 @@ void vxc_core_set_sent_bytes(struct vxc_core *core, uint64_t sent_bytes)
 
 /* Handles the reply to an anonymous hello that only checked the cluster id. Even a follower then
  * gets the token, or it would close the connection and ignore reports of an unreachable primary.
- * The exception is a redirect to a primary that is not known to be unreachable, which is followed
- * at once. */
+ * The client moves on at once only if the follower has no cluster id, or names a primary that is
+ * not known to be unreachable. */
 static int on_cluster_check_reply(struct vxc_core *core, uint64_t now_ms, struct vxc_error *err)
 {
     const bool is_follower = must_keep_searching_for_primary(core);

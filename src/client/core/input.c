@@ -68,8 +68,8 @@ static bool can_retry_unknown_outcome(const struct vxc_core *core, const struct 
 }
 
 /* VXC_EBUSY usually means "retry", but is a final result of a membership change, and of destroying
- * a lock that is in use. For the latter it counts as final once the oldest request gets it on a
- * retry. */
+ * a lock that is in use. A session caches the latter, so it is final once the oldest request gets
+ * it on a retry. */
 static bool is_retryable_busy(const struct vxc_core *core, const struct pending_request *p,
                               int code)
 {

@@ -260,7 +260,8 @@ struct vxc_core {
     uint64_t received_ms;
     uint64_t lease_start_ms; /* send time of the request that last renewed the lease */
     uint64_t timed_write_ms; /* when the output up to timed_write_end was written */
-    /* a response to a request that ends here or later can renew the lease; 0 = none */
+    /* a response to a request that ends at this stream offset or later can renew the lease; 0 =
+     * none */
     uint64_t timed_write_end;
     uint64_t in_flight_since_ms; /* since when requests have been in flight continuously */
     bool awaits_pong;
@@ -402,7 +403,7 @@ void vxc_core_update_lease_on_response(struct vxc_core *core, uint64_t end_offse
 bool vxc_core_is_lease_in_doubt(const struct vxc_core *core, uint64_t now_ms);
 /* Raises VXC_NOTICE_SESSION_DOUBTFUL, once, when the lease may have expired. */
 void vxc_core_notify_if_lease_in_doubt(struct vxc_core *core, uint64_t now_ms);
-/* when the lease may have expired; UINT64_MAX = never */
+/* when the lease may have expired; UINT64_MAX = never, or already notified */
 uint64_t vxc_core_lease_in_doubt_at_ms(const struct vxc_core *core);
 
 /* renewal.c. An error drops the connection. */

@@ -375,8 +375,8 @@ static void announce_snapshot(struct vxc_snapshot_sender *s, struct receiving_pe
     c->is_waiting = false;
 }
 
-/* Whether the snapshot already made for this peer can serve its new request. Not if the state has
- * halved since: a peer that lacked space may have enough for a new one. */
+/* Whether the snapshot already made for this peer can serve its new request. Not if the peer starts
+ * over and the state has halved since: a peer that lacked space may have enough for a new one. */
 static bool can_reuse_snapshot_for_request(struct vxc_snapshot_sender *s,
                                            const struct receiving_peer *c)
 {

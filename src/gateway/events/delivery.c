@@ -196,8 +196,8 @@ static enum vxc_feed_status send_next_event_or_replies(struct vxc_caller *caller
         o->subscriber, has_replies ? vxc_load_u64(o->replies.data + o->replies_sent) : UINT64_MAX,
         &delivery);
 
-    /* A registration list is built from the current state, which the event's earlier identity may
-     * not read. */
+    /* A registration list is built from the current state, but the previous identity was authorized
+     * only at the event's index. */
     if (status == VXC_FEED_EVENT && o->predates_identity && delivery.as_list &&
         delivery.event->kind == VXC_WATCH_REGISTRATIONS) {
         *rv = VXC_EDENIED;

@@ -290,7 +290,7 @@ static uint64_t deadline_after_close_ms(const struct vxc_lease *lease, uint32_t 
 }
 
 /* The earliest expiry of an earlier primary's session, whose client may be queued for a handshake
- * while others resume. Each valid resume postpones it once. */
+ * while others resume. Each such session postpones it with its first valid resume. */
 static uint64_t inherited_lease_expiry_min_ms(const struct vxc_gateway *g,
                                               const struct vxc_lease *lease)
 {

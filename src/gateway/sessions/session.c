@@ -32,9 +32,10 @@ uint64_t vxc_gateway_features(const struct vxc_gateway *g)
     return format < VXC_FORMAT_ORDER ? features - VXC_FEATURE_ORDER : features;
 }
 
-/* A resume on an older connection is refused (docs/reference/leases.md). Age counts from the first
- * hello answered as the primary: a client resumes only after that reply, so it had not abandoned
- * the connection yet. A later hello may have been delayed together with the resume. */
+/* With VXC_FEATURE_PARKING, a resume on an older connection is refused (docs/reference/leases.md,
+ * rule 5). Age counts from the first hello answered as the primary: a client resumes only after
+ * that reply, so it had not abandoned the connection yet. A later hello may have been delayed
+ * together with the resume. */
 static void assign_final_connection_serial(struct vxc_caller *caller)
 {
     if ((!caller->is_serial_final || VXC_PLANTED(lease_dated_by_any_hello)) &&
