@@ -162,9 +162,8 @@ void vxc_node_reload_tls_if_due(struct vxc_node *n)
 bool vxc_node_reload(struct vxc_node *n)
 {
     if (vxc_node_uses_tls(n)) {
-        atomic_store(&n->tls.reload_requested,
-                     /* no timer is needed: the listener's periodic timeout check wakes the loop */
-                     true);
+        /* no wakeup is needed: the listener's periodic timeout check wakes the loop */
+        atomic_store(&n->tls.reload_requested, true);
     }
     return vxc_node_uses_tls(n);
 }

@@ -92,9 +92,8 @@ int vxc_backup_local_view_refresh(struct vxc_backup_local_view *s, struct vxc_er
     }
     if (!vxc_backup_membership_equals(&s->membership, &s->link->membership)) {
         s->membership = s->link->membership;
-        s->wait_started_ms =
-            /* restart the wait, so that the primary gets the first chance to make a due backup */
-            vxc_clock_now_ms();
+        /* restart the wait, so that the primary gets the first chance to make a due backup */
+        s->wait_started_ms = vxc_clock_now_ms();
         s->scanned_ms = 0;
     }
     s->is_ready = s->stats.primary_id != 0 && has_cluster_id(&s->stats) &&

@@ -185,9 +185,8 @@ int vxc_backup_make(struct vxc_backup_job *job, struct vxc_backup_record *made,
     rv = make_file(&w, err);
     if (w.updates_record && !atomic_load(&job->link->canceled)) {
         if (rv == 0) {
+            /* a failure is harmless: a directory scan also finds the backup */
             (void)vxc_backup_record_write(w.client, job->directory->history->cluster_id, made,
-                                          /* a failure is harmless: a directory scan also finds the
-                                           * backup */
                                           NULL);
         }
         (void)vxc_backup_record_set_in_progress(w.client, false,

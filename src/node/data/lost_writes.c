@@ -20,10 +20,8 @@
 enum {
     /* most copies are a few entries; a larger entry gets a larger segment */
     SEGMENT_BYTES_MIN = 256 * 1024,
-    SEGMENTS_PER_COPY =
-        /* a large copy is split into this many segments, so that at most one or two are unused
-         * space */
-    8,
+    /* a large copy is split into this many segments, so that at most one or two are unused space */
+    SEGMENTS_PER_COPY = 8,
     RETRY_MS = 1000, /* delay after a failure, because each attempt blocks the loop */
 };
 

@@ -247,7 +247,7 @@ static void apply_to_node(struct vxc_diagnosis *d, const struct vxc_rule *rule,
         apply_rule(d, rule, s);
     }
     if (rule->scope == VXC_PER_TENANT_LIMIT && node->is_local && s.status != NULL) {
-        /* before the other nodes, because only the local status has the tenants' names */
+        /* before the most current status, because the local one has the tenants' names */
         apply_to_tenant_limits(d, rule, s.status);
     }
 }

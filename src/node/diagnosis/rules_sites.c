@@ -20,8 +20,8 @@ static bool node_removed_by_failover(const struct vxc_rule_input *s, struct vxc_
                s->node->id, s->status->epoch, s->cluster->topology.epoch);
 }
 
-/* An incomplete failover has moved the node to a later epoch than the one in which its site is
- * active. The node ignores the primary, and the site refuses another failover. */
+/* An incomplete failover has moved the node's term to a later epoch than the one in which its site
+ * is active. The node ignores the primary, and the site refuses another failover. */
 static bool is_in_epoch_of_abandoned_failover(const struct vxc_rule_input *s)
 {
     const struct vxc_topology *t = &s->cluster->topology;

@@ -31,10 +31,9 @@ enum {
     /* backup intervals without a success that are tolerated, because a single backup may fail */
     VXC_HEALTH_BACKUP_INTERVALS = 3,
     VXC_HEALTH_BACKUP_SPACE_PERCENT = 85, /* of the backup directory; leaves time to enlarge it */
-    VXC_HEALTH_TRANSFER_PERCENT =
-        /* percent of the state's size that is written during a snapshot transfer: 10 MB/s at 100
-         * MB/s */
-    10,
+    /* percent of the state's size that clients write during a snapshot transfer: 10 MB/s of writes
+     * at a transfer rate of 100 MB/s */
+    VXC_HEALTH_TRANSFER_PERCENT = 10,
     VXC_HEALTH_SKEW_NOTICE_MS = 2000, /* more than NTP's usual error */
     VXC_HEALTH_SKEW_MS = 60000,       /* logs can no longer be correlated */
 };

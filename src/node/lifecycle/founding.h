@@ -36,7 +36,8 @@ struct vxc_founding_plan {
     bool ignores_spec;   /* the stored membership takes precedence over `spec` */
     bool awaits_cluster; /* the node has no data yet from the cluster in --cluster-id */
     bool awaits_peers;   /* the node listens for peers before it serves */
-    /* seconds for which the new single node still exits if a peer of another cluster contacts it */
+    /* remaining seconds in which the new single node stops if a cluster that lists it as a member
+     * contacts it; 0 = none */
     uint64_t probation_s;
     uint64_t founded_s; /* the value to store in DATA/alone */
 };

@@ -155,7 +155,8 @@ static void on_mailbox_message(struct vxc_mailbox_message *message)
         destroy(c);
     }
     if (is_closed) {
-        return; /* a closed connection may be freed by its owner at any time, so do not touch it */
+        /* its owner may now free it at any time; until it is closed, only this thread can */
+        return;
     }
     if (!c->is_attached) {
         int rv = vxc_listener_attach(c->listener, &peer, &c->conn);

@@ -117,8 +117,8 @@ static int check_exists(struct vxc_cli *cli, bool must_be_visible, bool *namespa
     }
     cli->value[VXC_OPTION_NAMESPACE] = NULL; /* list from the default namespace */
     rv = find_namespace(cli, vxc_slice_of_string(name), &names, &found);
+    /* a list filtered by grants does not prove that the namespace is missing */
     if (rv == 0 && !found && names.is_complete) {
-        /* a list filtered by grants does not prove that the namespace is missing */
         report_missing(cli, name, &names);
         *namespace_missing = true;
     } else if (rv == 0 && !found && must_be_visible) {

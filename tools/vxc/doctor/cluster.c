@@ -113,8 +113,8 @@ static void check_node_responds(struct vxc_doctor *d)
 {
     const bool has_responded = d->cause != VXC_FAILURE_OTHER && d->cause != VXC_FAILURE_DISCOVERING;
 
-    /* A denial or a failed handshake shows that a node is running; except on a client host, where a
-     * load balancer without a backend fails the handshake too. */
+    /* A denial shows that a node is running. So does a failed handshake, except on a client host,
+     * where a load balancer without a backend fails the handshake too. */
     if (d->first_result.code == VXC_EDENIED || (has_responded && !d->is_client)) {
         return;
     }

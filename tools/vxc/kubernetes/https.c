@@ -170,7 +170,7 @@ int vxc_https_exchange(const struct vxc_https_request *r, struct vxc_http_respon
             x.base, NULL, stream, host, (uint16_t)strtoul(r->server->port, NULL, 10));
     }
     if (connection == NULL || !send_and_wait(&x, connection, r)) {
-        /* nothing is freed, because the command exits */
+        /* without a connection, `x.base` and `stream` leak, but the command exits */
         rv = vxc_error_set(err, VXC_ENOMEM, "out of memory");
     } else if (response->status == 0) {
         rv = explain_failure(&x, tls, err);

@@ -81,7 +81,7 @@ static void forward_signals(struct front_process *f)
                                                               : VXC_LOCK_SENT_TO_FRONT};
         f->interrupted = f->interrupted || (number == SIGINT && by_terminal);
         if (number == SIGTSTP && !running) {
-            /* not running yet; later the supervisor suspends this process when the command stops */
+            /* once the command runs, the supervisor suspends this process along with it */
             suspend_self(f);
         } else if (number != SIGCHLD && (running || number != SIGCONT) &&
                    !(by_terminal && vxc_cli_signal_is_ignored(number))) { /* as under nohup */

@@ -126,7 +126,7 @@ int vxc_source_require_object(struct vxc_source *s, enum vxc_entry_kind kind, st
 bool vxc_source_next_prefix(const struct vxc_cli *cli, bool for_keys, unsigned *position,
                             struct vxc_buffer *prefix)
 {
-    /* The type tags of keys that are stored as text, in key order. The leading NUL stands for the
+    /* The type tags of keys that can be typed as text, in key order. The leading NUL stands for the
      * prefix without a tag. */
     static const char tags[] = "\0BabdfhijlUsty";
     const char *text = cli->value[VXC_OPTION_PREFIX] != NULL ? cli->value[VXC_OPTION_PREFIX] : "";

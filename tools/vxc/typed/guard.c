@@ -121,9 +121,9 @@ static void suggest_command(struct vxc_buffer *out, const struct vxc_cli *cli,
             vxc_buffer_format(&words[i], "%.*s%c", (int)word.size, (const char *)word.data, 0);
             argv[i] = (char *)words[i].data;
         }
+        /* skip the expected value in the --type list: it shares the type of the new value that
+         * follows it */
         if (fields[i + 1] != 'v' || fields[i] == 'k') {
-            /* skip the expected value in the --type list: it shares the type of the new value that
-             * follows it */
             (void)snprintf(types + strlen(types), sizeof types - strlen(types), "%s%s",
                            i > 1 ? "," : "",
                            value.tag != 0 ? vxc_value_tag_name(value.tag) : "auto");
