@@ -65,15 +65,19 @@ overwrite 170 1000000
 vxc map put m k last
 soon 'the log is retained again' '.log.retained_bytes > 0'
 node_kill
-segments=("$work"/disk/data/log/*.log)
-dd if=/dev/zero of="${segments[0]}" bs=4096 seek=1 count=1 conv=notrunc status=none
+# A dropped segment keeps its name until it is recycled, so the first file need not belong to the log.
+first_index=$(vxc dump --log --limit 1 --data "$work/disk/data" | jq .index)
+for file in "$work"/disk/data/log/*.log; do
+    [ "$((10#$(basename "${file##*-}" .log)))" -gt "$first_index" ] || segment=$file
+done
+dd if=/dev/zero of="$segment" bs=4096 seek=1 count=1 conv=notrunc status=none
 vxc snapshot save "$work/offline.snap" --data "$work/disk/data" >/dev/null 2>"$work/err"
-check 'an offline save warns of a corrupt retained log' grep -F "${segments[0]}: offset 4096" "$work/err"
+check 'an offline save warns of a corrupt retained log' grep -F "$segment: offset 4096" "$work/err"
 check 'and has the last write' grep -q last <(vxc map export m --snapshot "$work/offline.snap")
 start
 equal 'a node starts although its retained log is corrupt' last "$(vxc map get m k)"
-check 'and logs the file' grep -F "retained_log_dropped node=1 why=\"${segments[0]}: offset 4096" "$node_log"
-check 'which it has deleted' [ ! -e "${segments[0]}" ]
+check 'and logs the file' grep -F "retained_log_dropped node=1 why=\"$segment: offset 4096" "$node_log"
+check 'which it has deleted' [ ! -e "$segment" ]
 check 'and counts the corruption' holds '.corruption.log_total == 1'
 node_stop
 rm -r "$work"/disk/* "$work"/backups/*
