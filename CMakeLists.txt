@@ -48,8 +48,10 @@ if(PROJECT_IS_TOP_LEVEL)
     set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test-programs)
     # -O3 makes this program larger, not faster.
     set(CMAKE_C_FLAGS_RELEASE "-O2 -DNDEBUG")
-    # Only for the compilers of Debian 12 and 13, which the tests use: a new warning must not stop a user's build.
-    if("${CMAKE_C_COMPILER_ID} ${CMAKE_C_COMPILER_VERSION}" MATCHES "^(GNU (12|14)|Clang (14|19))[.]")
+    # Warnings depend on the compiler and the optimization level, and a new one must not stop a user's build. They are
+    # errors only in the builds that the tests use, with the compilers of Debian 12 and 13.
+    if((CMAKE_BUILD_TYPE STREQUAL "Release" OR VXC_SANITIZE)
+            AND "${CMAKE_C_COMPILER_ID} ${CMAKE_C_COMPILER_VERSION}" MATCHES "^(GNU (12|14)|Clang (14|19))[.]")
         add_compile_options(-Werror)
     endif()
 elseif(NOT VXC_TOOLS AND NOT VXC_INSTALL)
@@ -77,12 +79,15 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
     add_link_options(-Wl,-z,relro,-z,now,-z,noexecstack)
 endif()
 set(product_options "")
+if(CMAKE_C_COMPILER_ID STREQUAL "GNU")
+    # Inlining and range analysis make this warning report false positives, differently at each optimization level.
+    set(product_options -Wno-format-truncation)
+endif()
 set(lto_program_options "")
 set(lto_library_options "")
 set(optimize_by_use OFF)
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
-    # Inlining makes these warnings report false positives.
-    set(product_options -Wno-format-truncation -Wno-maybe-uninitialized)
+    list(APPEND product_options -Wno-maybe-uninitialized) # inlining causes false positives
     # On x86, gcc copies and clears short buffers with string instructions that are slower than libc.
     if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
         list(APPEND product_options -mstringop-strategy=libcall)

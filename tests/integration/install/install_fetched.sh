@@ -95,5 +95,6 @@ works 'ExternalProject, vxc::vxc_static' "$work/user-built/with_vxc_static"
 libraries=$work/external-built/vxc-prefix/src/vxc-build
 check "the command line's libraries were not asked for" \
     eval "! grep -rqi 'jansson\|libedit\|libevent\|cmocka' '$libraries/CMakeCache.txt'"
+equal 'without a build type, warnings are not errors' 0 "$(grep -c -e ' -Werror ' "$libraries/compile_commands.json")"
 node_stop
 finish
