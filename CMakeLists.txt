@@ -1,8 +1,8 @@
-# vertx-cluster: one library per layer; the link graph is the rule of who may include whom.
+# vertx-cluster: one library per layer. A layer may include only the layers that it links.
 #
 #   tools → node → gateway → cluster → net → wire, tls → base
 #                                    → consensus → fsm → state → disk → base
-#                                    → image → state, log → disk
+#                                    → snapshot → state, log → disk
 #           client → wire, tls → base
 cmake_minimum_required(VERSION 3.22)
 
@@ -71,7 +71,7 @@ add_compile_options(-Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes
 if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_C_COMPILER_VERSION VERSION_GREATER_EQUAL 12)
     add_compile_options(-ftrivial-auto-var-init=zero)
 endif()
-# What this one says depends on how much a compiler's optimizer sees: the next compiler may err.
+# This warning depends on the optimizer, so another compiler may report false positives.
 add_compile_options($<$<C_COMPILER_ID:GNU>:-Wno-error=maybe-uninitialized>)
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
     # Packages get full debug information. Line numbers are enough for a stack trace, and compile a fifth faster.
@@ -129,8 +129,8 @@ if(VXC_COVERAGE)
     add_link_options(--coverage)
 endif()
 
-# vxc_layer(NAME SOURCES … LINK …): the library of one layer. Its folder is on nobody's include path:
-# everything is included from the top of src/ ("base/bytes.h"), storage/ and include/.
+# vxc_layer(NAME SOURCES … LINK …): the library of one layer. Its directory is not on the include path:
+# headers are named relative to src/ ("base/bytes.h"), storage/ and include/.
 function(vxc_layer NAME)
     cmake_parse_arguments(L "" "" "SOURCES;LINK" ${ARGN})
     add_library(vxc_${NAME} STATIC ${L_SOURCES})
@@ -140,7 +140,7 @@ function(vxc_layer NAME)
     target_compile_options(vxc_${NAME} PRIVATE ${product_options})
 endfunction()
 
-# vxc_program(NAME SOURCES … LINK …): a program at the top of the build folder.
+# vxc_program(NAME SOURCES … LINK …): a program at the top of the build directory.
 function(vxc_program NAME)
     cmake_parse_arguments(P "" "" "SOURCES;LINK" ${ARGN})
     add_executable(${NAME} ${P_SOURCES})
@@ -167,7 +167,7 @@ endif()
 foreach(folder ${folders})
     add_subdirectory(${folder})
 endforeach()
-# A library that is measured or sanitized is nothing to install.
+# Instrumented builds have no public libraries and are not installed.
 if(VXC_STATIC)
     add_subdirectory(tools/packaging/static)
 elseif(NOT VXC_SANITIZE AND NOT VXC_FUZZ AND NOT VXC_COVERAGE)

@@ -1,4 +1,4 @@
-# Programs. They lie at the top of the build folder.
+# The programs, which are placed at the top of the build directory.
 # libevent_openssl.pc requires "libevent", which is a second copy of the other two.
 list(FILTER EVENT_LINK_LIBRARIES EXCLUDE REGEX "/libevent\\.[^/]*$")
 set_property(TARGET PkgConfig::EVENT PROPERTY INTERFACE_LINK_LIBRARIES ${EVENT_LINK_LIBRARIES})

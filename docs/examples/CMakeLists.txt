@@ -1,7 +1,7 @@
 # The programs that docs/developers/embedding.md shows: built with everything else, and run as tests.
 if(VXC_TESTS)
     # vxc_example(NAME LINK …): NAME.c as the program example_NAME, known to ctest as examples.NAME. It
-    # gets a folder that is not there yet, for its data, and has to exit with 0.
+    # receives the path of a new data directory, and must exit with status 0.
     function(vxc_example NAME)
         cmake_parse_arguments(E "" "" "LINK" ${ARGN})
         add_executable(example_${NAME} ${NAME}.c)
@@ -40,6 +40,6 @@ if(VXC_TESTS)
     vxc_client_example(client_uv LINK PkgConfig::UV)
     vxc_client_example(client_async)
 
-    # What docs/developers/embedding.md shows of the programs is what is in them.
+    # The excerpts in docs/developers/embedding.md match the programs.
     vxc_add_test(examples.shown SINGLE_CASE COMMAND docs/examples/shown)
 endif()

@@ -1,4 +1,4 @@
-# Things that know nothing of the product: errors, checks, bytes, time, checksums.
+# Definitions and utilities for all layers: errors, checks, limits, bytes, time and checksums.
 vxc_layer(base
     SOURCES budget.c bytes.c catalogue.c check.c crc.c error.c memory.c operation.c process.c site.c version.c
         log/async_output.c log/json.c log/logger.c log/recent_log.c log/stderr.c

@@ -1,4 +1,4 @@
-# The client of a cluster: an I/O-free core, and what drives it over a socket, with or without a thread.
+# The client library: a core without I/O, and its socket driver, which runs with or without a thread.
 vxc_layer(client
     SOURCES calls.c client.c driver.c keepalive.c self.c
         auth/backoff.c auth/identity.c auth/token_file.c

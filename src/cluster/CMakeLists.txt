@@ -1,4 +1,4 @@
-# The members of a cluster: their connections, the handshake that proves the secret, and images on their way.
+# Communication between members: peer connections, their authentication, discovery and snapshot transfers.
 vxc_layer(cluster
     SOURCES address.c cluster.c cluster_address.c cluster_handshake.c cluster_identity.c cluster_members.c
         cluster_message.c cluster_message_site.c cluster_site.c cluster_spec.c cluster_trust.c cluster_wan.c

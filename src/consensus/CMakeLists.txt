@@ -1,4 +1,4 @@
-# The Raft server: the one shim in front of the engine, proposals, cluster time, write-behind policy.
+# The Raft server: the adapter for libraft, proposals, cluster time and the write-behind policy.
 # vxc_raft is libraft (tools/packaging/libraft).
 vxc_layer(consensus
     SOURCES disk/disk_watch.c disk/recovery.c disk/stage_delay.c disk/write_behind.c

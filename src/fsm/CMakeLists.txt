@@ -1,6 +1,5 @@
-# The replicated state machine: commands in, rows, results and events out. Knows neither wire messages
-# nor the consensus engine. One library of three folders: the end of a session frees locks, which ask for
-# sessions.
+# The replicated state machine: applies commands, and produces rows, results and events. It depends on neither wire
+# messages nor Raft. Its directories form one library, because sessions and locks depend on each other.
 vxc_layer(fsm
     SOURCES command.c fsm.c meta.c prefetch.c state.c state_sync.c task.c
         cluster/intended_topology.c cluster/member.c cluster/site.c

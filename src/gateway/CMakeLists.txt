@@ -1,4 +1,4 @@
-# The clients of a node: their requests in order, their sessions, and the events that they are told.
+# Serves client connections: ordered requests, sessions and event delivery.
 vxc_layer(gateway
     SOURCES gateway.c invariant.c
         audit/audit.c audit/denial.c audit/field.c

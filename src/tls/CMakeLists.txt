@@ -1,4 +1,4 @@
-# TLS: bytes in, bytes out. The only folder that includes openssl/ssl.h.
+# Certificates, and TLS on memory buffers. The only layer that includes openssl/ssl.h.
 vxc_layer(tls
     SOURCES authority.c chain.c context.c describe.c external.c files.c hello.c
             names.c reload.c stream.c

@@ -1,4 +1,4 @@
-# What travels: frames, messages, state-sync operations. Pure, no I/O.
+# The wire format: frames, messages and state synchronization operations. No I/O.
 vxc_layer(wire
     SOURCES codec.c frame.c message.c operations.c
     LINK vxc_base)

@@ -1,5 +1,5 @@
-# Files as the log and the state both need them: flushed writes, pairs of which one is always whole, and
-# what a file system can do.
+# File operations for the log and the state: durable writes, records in two copies, page cache control and file
+# system checks.
 vxc_layer(disk
     SOURCES capacity.c disk.c page_cache.c file_pair.c cache_advice.c page_queue.c volume.c
     LINK vxc_base)

@@ -1,4 +1,4 @@
-# Images: a state in one compressed file, written, read, fetched in parts, and installed in place of a state.
+# Snapshots, each a compressed copy of the state: writing, reading and installing them.
 vxc_layer(snapshot
     SOURCES atomic_file.c snapshot.c diff.c format.c summary.c read.c
         restore.c source.c write.c install.c chown.c

@@ -1,4 +1,4 @@
-# The state on the disk: resident rows, and LMDB behind them. The only folder that includes lmdb.h.
+# The state on disk: cached rows, backed by LMDB. The only layer that includes lmdb.h.
 vxc_layer(state
     SOURCES compact_copy.c inspection.c read_ahead.c row.c verify.c verify_child.c
         lmdb/env.c lmdb/lock.c lmdb/lock_guard.c lmdb/map.c lmdb/page_copy.c lmdb/pages.c lmdb/readers.c lmdb/spill.c

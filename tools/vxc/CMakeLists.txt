@@ -1,4 +1,4 @@
-# vxc, the command line: what main.c calls is a library, so that its parts can be tested.
+# vxc, the command-line tool. Everything except main.c is a library, so that unit tests can link it.
 vxc_layer(cli
     SOURCES cert.c cli.c explain.c help.c parse.c simple.c wait.c
         applications/node.c applications/registration.c applications/session.c
@@ -36,5 +36,5 @@ if(VXC_SANITIZE)
     target_compile_options(vxc_cli PRIVATE -O0) # optimizing it takes longer than the tests spend in it
 endif()
 vxc_program(vxc SOURCES main.c LINK vxc_cli)
-# Of the node only the identity of a data directory is used: libuv need not be loaded.
+# vxc uses only a part of the node layer, so it need not load all libraries of that layer.
 target_link_options(vxc PRIVATE LINKER:--as-needed)

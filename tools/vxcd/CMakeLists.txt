@@ -6,7 +6,7 @@ vxc_layer(admin
 vxc_program(vxcd SOURCES main.c notify.c owner_lock.c reload.c signals.c process_setup.c
     LINK vxc_node vxc_admin)
 
-# What the page shows, and its files, which become part of the program by the assembler: it knows nothing of -flto.
+# The web UI. The assembler embeds its static files, which does not work with -flto.
 vxc_layer(page
     SOURCES admin/web_ui/data.c admin/web_ui/stats.c admin/web_ui/files.c admin/web_ui/lists.c
         admin/web_ui/poller.c admin/web_ui/query.c admin/web_ui/records.c admin/web_ui/text.c

@@ -2,13 +2,13 @@
 # installation.
 #
 # All layers of a library become one object file in which only the functions of the public headers are
-# global: nothing else of ours, and nothing of libraft or of an LMDB compiled here, can clash with a
-# name of the program that links it. The shared and the static library are made of that object.
+# global. No internal symbol, including those of libraft and a bundled LMDB, can therefore conflict with
+# a symbol of the application. The shared and the static library are built from that object.
 include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 
-# Raised when the binary interface changes so that older programs would not run (tests/abi). Not tied
-# to the version: additions leave it alone.
+# Raised when the binary interface changes so that older programs would not run (tests/abi). Independent
+# of the version: additions do not change it.
 set(VXC_SOVERSION 1)
 # tests/abi reads the types of the exported functions from the debug information of the layers that define them.
 foreach(layer vxc_base vxc_client vxc_node)
@@ -18,7 +18,7 @@ foreach(layer vxc_base vxc_client vxc_node)
 endforeach()
 
 # vxc_exports(FILE VERSION HEADER…): the functions that the headers declare, as FILE.list for objcopy, as
-# FILE.wanted for the linker, which takes what they need out of the archives, and as FILE.map, which gives
+# FILE.wanted for the linker, which extracts their dependencies from the archives, and as FILE.map, which gives
 # them that symbol version.
 function(vxc_exports FILE VERSION)
     set(functions "")
@@ -42,9 +42,9 @@ function(vxc_exports FILE VERSION)
         "@VERSION@ {\n    global:\n        @globals@;\n    local:\n        *;\n};\n")
 endfunction()
 
-# vxc_library(FILE EXPORT SHARED STATIC LAYERS … [ARCHIVES …] [NEEDS …]): the targets SHARED and STATIC make
-# libFILE.so and libFILE.a of the layers and of archives that lie in this build folder. Users link them as
-# vxc::EXPORT and vxc::EXPORT_static. NEEDS are the prefixes of what pkg-config found.
+# vxc_library(FILE EXPORT SHARED STATIC LAYERS … [ARCHIVES …] [NEEDS …]): the targets SHARED and STATIC build
+# libFILE.so and libFILE.a from the layers and from archives in this build directory. Users link them as
+# vxc::EXPORT and vxc::EXPORT_static. NEEDS lists the variable prefixes of pkg-config modules.
 function(vxc_library FILE EXPORT SHARED STATIC)
     cmake_parse_arguments(L "" "" "LAYERS;ARCHIVES;NEEDS" ${ARGN})
     set(archives "")
@@ -59,20 +59,20 @@ function(vxc_library FILE EXPORT SHARED STATIC)
         DEPENDS ${L_LAYERS} ${L_ARCHIVES} ${CMAKE_CURRENT_BINARY_DIR}/${FILE}.list
         WORKING_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}
         COMMENT "Linking all layers of lib${FILE} into one object" VERBATIM)
-    # Two targets are made of the object: only this one runs the command.
+    # Two targets use the object, so a single target runs the command for both.
     add_custom_target(${SHARED}_object DEPENDS ${object})
 
     add_library(${SHARED} SHARED ${object})
     target_link_options(${SHARED} PRIVATE
         LINKER:--version-script=${CMAKE_CURRENT_BINARY_DIR}/${FILE}.map
         LINKER:-Bsymbolic-functions LINKER:--no-undefined
-        LINKER:-z,nodelete) # a thread that looks a name up may outlast the dlclose() of a program
+        LINKER:-z,nodelete) # a DNS lookup thread may outlive dlclose()
     set_target_properties(${SHARED} PROPERTIES EXPORT_NAME ${EXPORT} VERSION ${PROJECT_VERSION}
         SOVERSION ${VXC_SOVERSION} LINK_DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/${FILE}.map)
     target_link_libraries(${SHARED} PRIVATE Threads::Threads)
     add_library(${STATIC} STATIC ${object})
     set_target_properties(${STATIC} PROPERTIES EXPORT_NAME ${EXPORT}_static)
-    # Imported targets are known to this project alone, not to one that includes it: that gets the files.
+    # Imported targets are not visible to a parent project, so it links the library files.
     target_link_libraries(${STATIC} INTERFACE
         $<INSTALL_INTERFACE:Threads::Threads> $<BUILD_INTERFACE:${CMAKE_THREAD_LIBS_INIT}>)
     foreach(need ${L_NEEDS})
@@ -90,7 +90,7 @@ function(vxc_library FILE EXPORT SHARED STATIC)
             $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
     endforeach()
     set_source_files_properties(${object} PROPERTIES EXTERNAL_OBJECT TRUE GENERATED TRUE)
-    # What find_package gives: who includes the source writes the same names.
+    # A parent project uses the same target names as with find_package.
     add_library(vxc::${EXPORT} ALIAS ${SHARED})
     add_library(vxc::${EXPORT}_static ALIAS ${STATIC})
 endfunction()
@@ -102,10 +102,10 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${headers})
 set(client_headers ${headers})
 list(FILTER client_headers EXCLUDE REGEX "/vxc/node[a-z_]*\\.h$")
 
-# Its symbols have a version of their own: a program of one library may load a plug-in of the other, and
-# each goes on with what it was linked with.
+# The client library has its own symbol version. If a program uses one library and its plug-in the other,
+# each binds to the library that it was linked with.
 vxc_exports(vxc-client VXC_CLIENT_${VXC_SOVERSION} ${client_headers})
-# Its own words come first in the archives, so that those of the node are not taken.
+# This archive comes first, so that its functions replace the node's.
 vxc_layer(client_alone SOURCES client_alone.c LINK vxc_wire vxc_base)
 vxc_library(vxc-client client libvxc_client_shared libvxc_client_static
     LAYERS vxc_client_alone vxc_client vxc_tls vxc_wire vxc_base
@@ -154,7 +154,7 @@ install(FILES ${PROJECT_SOURCE_DIR}/LICENSE-APACHE ${PROJECT_SOURCE_DIR}/LICENSE
     DESTINATION ${doc_dir})
 install(DIRECTORY ../licenses DESTINATION ${doc_dir})
 
-# No file knows where it will lie: the prefix is found from there.
+# The installation is relocatable: each file finds the prefix relative to its own location.
 set(pkgconfig_dir ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
 file(RELATIVE_PATH to_prefix /${pkgconfig_dir} /)
 

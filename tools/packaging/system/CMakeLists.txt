@@ -1,4 +1,4 @@
-# What an installation has besides the libraries: programs, manual pages, completion, and the service.
+# Installs everything except the libraries: programs, manual pages, completion and the service.
 include(GNUInstallDirs)
 
 install(TARGETS vxcd vxc)
@@ -6,7 +6,6 @@ install(TARGETS vxcd vxc)
 # ---- manual pages, from the tables of commands and options ----
 
 set(manual ${PROJECT_SOURCE_DIR}/tools/packaging/manual)
-# Two programs, for each of the tables calls itself vxc_options.
 add_executable(vxc-pages ${manual}/vxc_pages.c ${manual}/roff.c)
 target_link_libraries(vxc-pages PRIVATE vxc_cli)
 add_executable(vxcd-pages ${manual}/vxcd_pages.c ${manual}/roff.c)
@@ -52,6 +51,6 @@ add_dependencies(installable vxcd vxc vxc_pages libvxc_shared libvxc_static libv
 
 install(FILES vxcd.conf DESTINATION ${CMAKE_INSTALL_DATADIR}/vertx-cluster RENAME vxcd.conf.example)
 
-# The prefix is known when it is installed, not before: `cmake --install DIR --prefix /usr`.
+# The prefix is known only at installation time: `cmake --install DIR --prefix /usr`.
 configure_file(service.cmake.in service.cmake @ONLY)
 install(SCRIPT ${CMAKE_CURRENT_BINARY_DIR}/service.cmake)
