@@ -33,7 +33,7 @@ foreach(line IN LISTS lines)
     elseif(part STREQUAL "releases")
         set(options TIER compatibility RELEASES REQUIRES build.releases)
     elseif(part STREQUAL "suites" OR name STREQUAL "java.vxc-vertx5.portable")
-        # Vert.x's own suites use fixed ports, and TTLs and lock waits of a few milliseconds.
+        # Vert.x's own suites use fixed ports, TTLs and lock waits of a few milliseconds, and a reply timeout of 500 ms.
         list(APPEND options SERIAL)
     elseif(module MATCHES "^vxc-(client|vertx-common)$" OR part STREQUAL "faults")
         list(APPEND options SOAK VXC_JAVA_KILL9_ROUNDS=5 VXC_JAVA_CUT_STRIDE=1 VXC_JAVA_CONSUMERS=80000
