@@ -3,7 +3,6 @@
 #include "base/minmax.h"
 
 #include <fcntl.h>
-#include <stdbool.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -12,18 +11,21 @@ enum {
     PAGE_BYTES_MIN = 4096,
 };
 
-static bool is_cached(uintptr_t at, size_t size, size_t page_size)
+static _Thread_local uint64_t read_count;
+
+/* If mincore() fails, the whole range counts as one uncached run. */
+static uint64_t count_uncached_runs(uintptr_t at, size_t size, size_t page_size)
 {
     unsigned char pages[VXC_CACHE_ADVICE_BYTES_MAX / PAGE_BYTES_MIN];
-    unsigned all = 1;
+    uint64_t runs = 0;
 
     if (mincore((void *)at, size, pages) != 0) {
-        return false;
+        return 1;
     }
     for (size_t i = 0; i * page_size < size; i++) {
-        all &= pages[i];
+        runs += (pages[i] & 1) == 0 && (i == 0 || (pages[i - 1] & 1) != 0);
     }
-    return all != 0;
+    return runs;
 }
 
 /* The kernel reads only a device-dependent amount per MADV_WILLNEED, so the advice is repeated at
@@ -51,9 +53,16 @@ void vxc_cache_advice_will_need_mapped(const void *address, size_t size)
     for (uintptr_t at = (uintptr_t)address & ~(page_size - 1); at < end;
          at += VXC_CACHE_ADVICE_BYTES_MAX) {
         const size_t part = (size_t)vxc_min_u64(end - at, VXC_CACHE_ADVICE_BYTES_MAX);
+        const uint64_t runs = count_uncached_runs(at, part, page_size);
 
-        if (!is_cached(at, part, page_size)) {
+        if (runs > 0) {
+            read_count += runs;
             advise_will_need(at, part);
         }
     }
+}
+
+uint64_t vxc_cache_advice_read_count(void)
+{
+    return read_count;
 }

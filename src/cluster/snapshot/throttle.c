@@ -2,7 +2,9 @@
 
 #include "base/limits.h"
 #include "base/minmax.h"
+#include "base/planted.h"
 #include "base/timing/duty_cycle.h"
+#include "storage/disk/cache_advice.h"
 #include "storage/state/table/stall.h"
 
 #include <time.h>
@@ -16,12 +18,15 @@ enum {
     UNUSED_STALLS_MAX = 2000,
     /* disk wait of the event loop from which requests count as disk-bound */
     STALLED_US_PER_MS_MIN = 333,
+    /* the same threshold while the thread shares the reads, which itself shortens the wait */
+    STALLED_US_PER_MS_MIN_SHARING = 166,
 };
 
 void vxc_snapshot_throttle_init(struct vxc_snapshot_throttle *throttle)
 {
     throttle->ended = throttle->is_written = throttle->is_overgrown = false;
-    throttle->first_file_bytes = throttle->cpu_ns = throttle->faults = throttle->used_stalls = 0;
+    throttle->first_file_bytes = throttle->cpu_ns = throttle->reads = throttle->used_stalls = 0;
+    atomic_store(&throttle->shares_reads, false);
     atomic_store(&throttle->pauses, false);
 }
 
@@ -51,8 +56,11 @@ void vxc_snapshot_throttle_update(struct vxc_snapshot_throttle *throttle, uint64
     } else if (throttle->is_overgrown) {
         atomic_store(&throttle->pauses, false);
     } else {
+        const bool is_sharing =
+            atomic_load(&throttle->shares_reads) && !VXC_PLANTED(read_sharing_flaps);
         const bool is_disk_bound =
-            load.stalled_us - throttle->load.stalled_us >= ms * STALLED_US_PER_MS_MIN;
+            load.stalled_us - throttle->load.stalled_us >=
+            ms * (is_sharing ? STALLED_US_PER_MS_MIN_SHARING : STALLED_US_PER_MS_MIN);
         const uint64_t work_per_s = (load.work - throttle->load.work) * 1000 / vxc_max_u64(ms, 1);
 
         throttle->growth_bytes_max =
@@ -101,9 +109,11 @@ vxc_snapshot_throttle_slow_reader_action(const struct vxc_snapshot_throttle *thr
  * timed, because on a disk with an IOPS limit a short burst can use a whole period's quota. */
 static void wait_for_disk_read_share(struct vxc_snapshot_throttle *throttle)
 {
-    const uint64_t faults = vxc_stall_major_fault_count();
+    const uint64_t reads =
+        vxc_stall_major_fault_count() +
+        (VXC_PLANTED(prefetches_not_throttled) ? 0 : vxc_cache_advice_read_count());
     const uint64_t due =
-        throttle->used_stalls + (faults - throttle->faults) * VXC_SNAPSHOT_THROTTLE_STALLS_PER_READ;
+        throttle->used_stalls + (reads - throttle->reads) * VXC_SNAPSHOT_THROTTLE_STALLS_PER_READ;
 
     for (int i = 0; i < POLLS_MAX && atomic_load(&throttle->pauses) &&
                     atomic_load(&throttle->shares_reads) && atomic_load(&throttle->stalls) < due;
@@ -113,7 +123,7 @@ static void wait_for_disk_read_share(struct vxc_snapshot_throttle *throttle)
     }
     const uint64_t stalls = atomic_load(&throttle->stalls);
 
-    throttle->faults = faults;
+    throttle->reads = reads;
     throttle->used_stalls =
         stalls - vxc_min_u64(stalls - vxc_min_u64(due, stalls), UNUSED_STALLS_MAX);
 }

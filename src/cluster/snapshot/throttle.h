@@ -52,7 +52,7 @@ struct vxc_snapshot_throttle {
     _Atomic uint64_t stalls;
     _Atomic uint64_t work_per_s; /* at most VXC_SNAPSHOT_THROTTLE_FULL_WORK_PER_S */
     /* Only the snapshot's thread uses these. */
-    uint64_t cpu_ns, faults; /* the thread's CPU time and page faults at its last pause */
+    uint64_t cpu_ns, reads; /* the thread's CPU time and disk reads at its last pause */
     /* the event loop's disk reads that have already been offset against the thread's */
     uint64_t used_stalls;
 };

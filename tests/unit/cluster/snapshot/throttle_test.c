@@ -2,6 +2,7 @@
 #include "cluster/snapshot/throttle.h"
 
 #include "base/limits.h"
+#include "storage/disk/cache_advice.h"
 #include "storage/disk/disk.h"
 
 #include <setjmp.h>
@@ -189,6 +190,38 @@ static void snapshot_reads_yield_to_requests_that_wait_for_the_disk(void **state
     assert_false(waits_for_reads(10, VXC_SNAPSHOT_THROTTLE_UPDATE_MS));
 }
 
+static void sharing_reads_continues_while_it_shortens_the_waits_of_requests(void **state)
+{
+    (void)state;
+    begin(PLENTY);
+    assert_false(waits_for_reads(10, VXC_SNAPSHOT_THROTTLE_UPDATE_MS / 5));
+    assert_true(waits_for_reads(10, VXC_SNAPSHOT_THROTTLE_UPDATE_MS / 2));
+    assert_true(waits_for_reads(10, VXC_SNAPSHOT_THROTTLE_UPDATE_MS / 5));
+    assert_false(waits_for_reads(10, VXC_SNAPSHOT_THROTTLE_UPDATE_MS / 10));
+    assert_false(waits_for_reads(10, VXC_SNAPSHOT_THROTTLE_UPDATE_MS / 5));
+}
+
+static void prefetches_count_as_reads_of_the_snapshot(void **state)
+{
+    const size_t size = (size_t)sysconf(_SC_PAGESIZE);
+    const int fd = memfd_create("state", MFD_CLOEXEC);
+    void *hole; /* never cached */
+
+    (void)state;
+    assert_int_equal(ftruncate(fd, (off_t)size), 0);
+    hole = mmap(NULL, size, PROT_READ, MAP_SHARED, fd, 0);
+    assert_ptr_not_equal(hole, MAP_FAILED);
+    begin(PLENTY);
+    assert_false(waits_for_reads(PLENTY, 0));
+    for (uint64_t i = 0; i < 1000; i++) {
+        vxc_cache_advice_will_need_mapped(hole, size);
+    }
+    assert_true(waits_for_reads(400, VXC_SNAPSHOT_THROTTLE_UPDATE_MS));
+    assert_false(waits_for_reads(400, VXC_SNAPSHOT_THROTTLE_UPDATE_MS));
+    assert_int_equal(munmap(hole, size), 0);
+    assert_int_equal(close(fd), 0);
+}
+
 static int pauses_of_release(bool is_paced)
 {
     const atomic_bool flag = is_paced;
@@ -215,6 +248,8 @@ int main(void)
         cmocka_unit_test(
             disk_usage_decides_if_a_slowly_read_snapshot_waits_spills_to_a_file_or_aborts),
         cmocka_unit_test(snapshot_reads_yield_to_requests_that_wait_for_the_disk),
+        cmocka_unit_test(sharing_reads_continues_while_it_shortens_the_waits_of_requests),
+        cmocka_unit_test(prefetches_count_as_reads_of_the_snapshot),
         cmocka_unit_test(state_file_growth_suspends_throttling_until_the_snapshot_is_written),
         cmocka_unit_test(throttling_stops_when_the_retained_log_exceeds_twice_the_state_size),
         cmocka_unit_test(throttling_stops_when_a_state_commit_lacks_disk_space),

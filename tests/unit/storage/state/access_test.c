@@ -337,6 +337,31 @@ static void a_snapshot_of_a_cached_state_does_not_read_its_free_pages_from_disk(
                     f.pages / 50);
 }
 
+static void a_prefetch_counts_one_read_for_each_run_of_uncached_pages(void **state)
+{
+    (void)state;
+    commit_value(f.store, 0, 16 * VXC_MIB);
+    evict();
+    const int fd = open(f.file, O_RDONLY | O_CLOEXEC);
+    const size_t page = (size_t)sysconf(_SC_PAGESIZE), size = 8 * page;
+    uint8_t *map = mmap(NULL, size, PROT_READ, MAP_SHARED, fd, 8 * VXC_MIB);
+    const volatile uint8_t *bytes = map;
+    const uint64_t before = vxc_cache_advice_read_count();
+
+    assert_ptr_not_equal(map, MAP_FAILED);
+    assert_int_equal(madvise(map, size, MADV_RANDOM), 0);
+    assert_int_equal(bytes[page] + bytes[4 * page] + bytes[5 * page], 0);
+    vxc_cache_advice_will_need_mapped(map, size);
+    assert_int_equal(vxc_cache_advice_read_count() - before, 3);
+    for (size_t at = 0; at < size; at += page) {
+        assert_int_equal(bytes[at], 0);
+    }
+    vxc_cache_advice_will_need_mapped(map, size);
+    assert_int_equal(vxc_cache_advice_read_count() - before, 3);
+    assert_int_equal(munmap(map, size), 0);
+    assert_int_equal(close(fd), 0);
+}
+
 static void
 drop_behind_evicts_all_but_the_end_of_a_sequentially_read_file_from_the_cache(void **state)
 {
@@ -514,6 +539,7 @@ int main(void)
         CASE(scanning_a_fragmented_file_larger_than_memory_reads_few_unneeded_pages),
         CASE(a_snapshot_needs_at_most_twice_the_disk_reads_of_a_verification),
         CASE(a_snapshot_of_a_cached_state_does_not_read_its_free_pages_from_disk),
+        CASE(a_prefetch_counts_one_read_for_each_run_of_uncached_pages),
         CASE(drop_behind_evicts_all_but_the_end_of_a_sequentially_read_file_from_the_cache),
         CASE(a_full_scan_without_spare_memory_leaves_the_page_cache_as_before),
         CASE(a_page_prefetched_for_one_use_does_not_stay_cached),
