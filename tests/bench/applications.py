@@ -242,13 +242,14 @@ class Fleet:
         self.run()
         return applications
 
-    def run(self):
-        """Until all calls are answered."""
+    def run(self, has_events=lambda: True):
+        """Until all calls are answered and `has_events` is true."""
         deadline = time.monotonic() + RUN_SECONDS_MAX
-        while self.calls:
+        while self.calls or not has_events():
             now = time.monotonic()
             if now > deadline:
-                raise BenchError("%d calls had no reply after %d s" % (self.calls, RUN_SECONDS_MAX))
+                missing = "%d calls had no reply" % self.calls if self.calls else "events were missing"
+                raise BenchError("%s after %d s" % (missing, RUN_SECONDS_MAX))
             while self.retries and self.retries[0][0] <= now:
                 _, application, request_id = self.retries.popleft()
                 application.retry(request_id)

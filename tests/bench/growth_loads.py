@@ -150,8 +150,10 @@ def close_session(ctx, registrations, applications):
         fleet.drain()
         with cluster.observe() as found:
             owner.leave()
-            fleet.drain()
+            # The events of a large session follow the reply in the background.
+            fleet.run(lambda: fleet.failures or all(application.events >= used for application in others))
             time.sleep(CLEANUP_SECONDS)
         found["seconds"] -= CLEANUP_SECONDS
+        fleet.drain()
         fleet.fail("an application missed a removal", sum(application.events != used for application in others))
         return {**found, "event_bytes": fleet.event_bytes, "failures": fleet.failures}

@@ -200,7 +200,7 @@ def render(raw):
 
 
 def summary(raw: dict) -> figures.Summary:
-    keys = ["few shared", "many shared", "many separate", *PEERS]
+    keys = ["few shared", "many shared", "many separate", "close", *PEERS]
     for key in [*keys, "restart"]:
         if not _finished(raw, key) or _failed(raw["runs"][key]):
             raise BenchError('the workload "%s" had failures; see the report' % key)
