@@ -250,7 +250,8 @@ def map_put(map_name, key, value, request_id):
 
 def pump(connection, frames, window=4000, limit=100):
     """Sends frames while reading the replies; yields (kind, flags, request_id, payload) of each frame
-    that comes, until every request has been answered once (MORE or not). Events come too."""
+    that comes, until every request has been answered once (MORE or not). Events come too.
+    Fragments are reassembled."""
     frames, sock = iter(frames), connection.socket
     out, inbox, asked, answered, more = b"", connection.buffer, 0, 0, True
     end = time.monotonic() + limit
@@ -284,9 +285,15 @@ def pump(connection, frames, window=4000, limit=100):
                     size, _, flags, kind, request_id = struct.unpack_from("<IBBHI", inbox, at + 4)
                     if len(inbox) - at < size:
                         break
+                    body, at = inbox[at + 16:at + size], at + size
+                    if kind == wire.KINDS["fragment"]:
+                        connection.fragments += body
+                        if flags & wire.MORE:
+                            continue
+                        flags, kind, request_id = struct.unpack_from("<BHI", connection.fragments, 9)
+                        body, connection.fragments = connection.fragments[16:], b""
                     answered += 0 if flags & wire.EVENT else 1
-                    yield kind, flags, request_id, inbox[at + 16:at + size]
-                    at += size
+                    yield kind, flags, request_id, body
                 inbox = inbox[at:]
     finally:
         connection.buffer = inbox

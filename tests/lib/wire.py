@@ -144,6 +144,7 @@ class Connection:
         self.socket = socket.create_connection((host.strip("[]"), int(port)), timeout)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.buffer = b""
+        self.fragments = b""  # the received part of a fragmented frame; see daemon.pump()
         self.request_id = 0
         self.sequence = 0
         self.events = []

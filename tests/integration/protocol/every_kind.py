@@ -26,6 +26,7 @@ SELDOM = ["session_expire", "session_close", "map_clear", "leave", "hello"]
 IN_TRANSACTIONS = [name for name in REQUESTS if 130 <= wire.KINDS[name] <= 139 or 150 <= wire.KINDS[name] <= 154 or
                    180 <= wire.KINDS[name] <= 182]
 NAMES = [b"", b"a", b"b", b"c\0", b"x" * 440, b"x" * 441, b"x" * 500, b"\xff" * 65536]
+FEATURE_RENEWALS = 64
 BITS = {"U8": 8, "U16": 16, "U32": 32, "U64": 64, "I64": 64, "CODE": 8}
 USUAL = {"ttl_ms": (0, 0, 1, 50, 1000), "wait_ms": (-1, -1, 0, 10, 100), "timeout_ms": (0, 100, 200, 1000, 5000),
          "token": (0, 0), "kind": tuple(range(9)), "what": (0, 1, 2, 3, 4), "operator": tuple(range(8)),
@@ -111,6 +112,20 @@ def talk(connection, count):
         if message.kind_name == "page_reply" and message.next is not None and len(cursors) < 200:
             cursors.append(message.next)
     return answered
+
+
+@check
+def a_fragmented_reply_keeps_its_place():
+    """The random hellos below can negotiate renewals, with which the node splits large frames."""
+    c, value = node.connect(), bytes(1 << 20)
+    c.ask("hello", version_min=1, version_max=1, features=FEATURE_RENEWALS)
+    frames = [request("map_put", 1, map=b"large", key=b"k", value=value), request("map_get", 2, map=b"large", key=b"k"),
+              request("map_size", 3, map=b"large")]
+    replies = [(request_id, wire.parse(kind, body)) for kind, flags, request_id, body in pump(c, frames)
+               if not flags & wire.EVENT]
+    c.close()
+    assert [request_id for request_id, _ in replies] == [1, 2, 3], [request_id for request_id, _ in replies]
+    assert replies[1][1].value == value
 
 
 @check
