@@ -247,7 +247,7 @@ struct vxc_mark *vxc_mark_add(struct vxc_fsm *fsm, enum vxc_mark_kind kind,
     }
     mark->namespace_id = namespace_id;
     mark->id = fsm->next_id;
-    mark->version = vxc_fsm_current_row_version(fsm) + 1;
+    mark->version = vxc_fsm_next_mark_version(fsm);
     mark->stage = 0;
     vxc_mark_set_cursor(fsm, mark, vxc_slice(NULL, 0));
     if (kind != VXC_MARK_DEADLINES && !VXC_PLANTED(mark_covers_later_write)) {

@@ -85,6 +85,12 @@ static inline uint64_t vxc_fsm_current_row_version(const struct vxc_fsm *fsm)
     return fsm->index > fsm->version_min ? fsm->index : fsm->version_min;
 }
 
+/* The version that a mark added now would get. */
+static inline uint64_t vxc_fsm_next_mark_version(const struct vxc_fsm *fsm)
+{
+    return vxc_fsm_current_row_version(fsm) + 1;
+}
+
 /* Whether the log entry's removal budget allows deleting `items` at once; if so, deducts them.
  * Otherwise the command must add a mark instead. */
 bool vxc_try_charge_removal_budget(struct vxc_fsm *fsm, uint64_t items);

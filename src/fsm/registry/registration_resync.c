@@ -2,9 +2,10 @@
  * until every address has passed the limit checks.
  *
  * A request can name several hundred thousand registrations, so every phase runs in task steps. If
- * the session has too many surplus ones, all are marked (marked_sessions.h) and the wanted ones
- * added.
+ * the session has too many surplus ones, they are marked (marked_sessions.h) in the last step. The
+ * wanted ones are exempt from that mark, so they keep their place and cause no event.
  */
+#include "base/planted.h"
 #include "fsm/memory.h"
 #include "fsm/registry/format1.h"
 #include "fsm/registry/registration.h"
@@ -35,10 +36,11 @@ struct resync {
     enum resync_phase phase;
     size_t next; /* index in wanted.adds; while sorting, the heap size */
     struct vxc_owned_item_cursor owned;
-    uint64_t view_size; /* resulting list size of the address being checked */
-    int64_t growth;     /* growth of the namespace's usage, so far */
+    uint64_t view_size;  /* resulting list size of the address being checked */
+    int64_t growth;      /* growth of the namespace's usage, so far */
+    uint64_t kept_count; /* wanted registrations that the session already has */
     bool uses_mark;
-    bool changed;
+    bool changed; /* readers will see a change; determined by the dry run */
     int code;
     const char *text;
 };
@@ -144,20 +146,6 @@ static void sort_next_registration(struct vxc_fsm *fsm, struct resync *r)
 
 /* ---- wanted addresses: CHECK computes the size that APPLY produces ---- */
 
-static void finish_address_edit(struct vxc_fsm *fsm, struct resync *r)
-{
-    r->changed = r->changed || fsm->address->changed;
-    vxc_address_edit_finish(fsm);
-}
-
-static size_t encoded_size_unless_marked(struct vxc_fsm *fsm, struct vxc_slice key,
-                                         const struct vxc_address_registration *item)
-{
-    return vxc_registration_is_marked(fsm, item->session, key)
-               ? 0
-               : vxc_registration_encoded_size(item->node_id, item->data);
-}
-
 /* Removes a registration of the session at the address being edited, unless it is wanted. */
 static void remove_unwanted_registration(struct vxc_fsm *fsm, struct resync *r,
                                          struct vxc_slice key)
@@ -177,7 +165,9 @@ static void remove_unwanted_registration(struct vxc_fsm *fsm, struct resync *r,
         return;
     }
     if (r->phase == CHECK) {
-        r->view_size -= encoded_size_unless_marked(fsm, key, &item);
+        if (!vxc_registration_is_marked(fsm, item.session, key)) {
+            r->view_size -= vxc_registration_encoded_size(item.node_id, item.data);
+        }
         r->growth -= vxc_address_registration_cost(fsm, &item);
     } else {
         vxc_address_remove_registration(fsm, key, &item);
@@ -196,12 +186,24 @@ static void put_wanted_registration(struct vxc_fsm *fsm, struct resync *r,
     vxc_address_registration_key(fsm, &key, add->node_id, add->seq);
     exists = vxc_address_get_registration(fsm, vxc_row_key_slice(&key), &old);
     if (r->phase == CHECK) {
+        const bool is_visible =
+            exists && !vxc_registration_is_marked(fsm, old.session, vxc_row_key_slice(&key));
+
+        r->changed = r->changed || !is_visible || !vxc_slice_equal(old.data, add->data);
+        r->kept_count += is_visible && old.session == item.session;
         r->view_size += vxc_registration_encoded_size(add->node_id, add->data);
-        r->view_size -= exists ? encoded_size_unless_marked(fsm, vxc_row_key_slice(&key), &old) : 0;
+        r->view_size -= is_visible ? vxc_registration_encoded_size(old.node_id, old.data) : 0;
         r->growth += vxc_address_registration_cost(fsm, &item) -
                      (exists ? vxc_address_registration_cost(fsm, &old) : 0);
-    } else {
-        vxc_address_put_registration(fsm, vxc_row_key_slice(&key), item, exists ? &old : NULL);
+        return;
+    }
+    if (VXC_PLANTED(resync_replaces_kept) && r->uses_mark && exists) {
+        vxc_address_remove_registration(fsm, vxc_row_key_slice(&key), &old);
+        exists = false;
+    }
+    vxc_address_put_registration(fsm, vxc_row_key_slice(&key), item, exists ? &old : NULL);
+    if (r->uses_mark) {
+        vxc_registration_exempt_from_next_mark(fsm, item.session, vxc_row_key_slice(&key));
     }
 }
 
@@ -215,7 +217,7 @@ static void begin_wanted_address(struct vxc_fsm *fsm, struct resync *r, struct v
                        : 0;
     vxc_owned_item_cursor_open(&r->owned, r->wanted.session, VXC_OWNED_REGISTRATION,
                                vxc_row_key_slice(&edit->key));
-    /* A new address needs no scan, nor does one whose unwanted registrations are marked. */
+    /* A new address needs no scan, nor does one whose unwanted registrations will be marked. */
     r->owned.more = edit->count > 0 && (r->phase == CHECK || !r->uses_mark);
 }
 
@@ -241,7 +243,7 @@ static void process_wanted_address_step(struct vxc_fsm *fsm, struct resync *r)
         if (r->view_size > VXC_ADDRESS_LIST_SIZE_MAX) {
             fail(r, VXC_ELIMIT, "the registrations of an address would exceed the limit of 4 MiB");
         }
-        finish_address_edit(fsm, r);
+        vxc_address_edit_finish(fsm);
     }
 }
 
@@ -273,7 +275,9 @@ static void check_usage(struct vxc_fsm *fsm, struct resync *r)
         vxc_address_edit_finish(fsm);
         vxc_owned_item_cursor_open(&r->owned, r->wanted.session, VXC_OWNED_REGISTRATION,
                                    vxc_slice(NULL, 0));
-        r->phase = DROP_SURPLUS;
+        r->changed =
+            r->changed || vxc_session_registration_count(fsm, r->wanted.session) > r->kept_count;
+        r->phase = r->uses_mark ? APPLY : DROP_SURPLUS;
     } else if (!vxc_owned_item_cursor_next(fsm, &r->owned, &key)) {
         fail(r, VXC_ELIMIT, vxc_text_namespace_bytes);
     } else if (is_in_namespace(r, key) && is_at_unwanted_address(fsm, r, key) &&
@@ -286,21 +290,21 @@ static void leave_unwanted_addresses_step(struct vxc_fsm *fsm, struct resync *r)
 {
     struct vxc_slice key;
 
-    if (r->uses_mark) {
-        r->changed = vxc_session_registration_count(fsm, r->wanted.session) > 0;
-        vxc_registrations_mark_for_removal(fsm, r->wanted.session, 0);
-        /* speed up background removal, or repeated resyncs could outrun it */
-        fsm->reclaim.added += r->wanted.count;
-    }
-    if (r->uses_mark || !vxc_owned_item_cursor_next(fsm, &r->owned, &key)) {
-        finish_address_edit(fsm, r);
+    if (!vxc_owned_item_cursor_next(fsm, &r->owned, &key)) {
+        vxc_address_edit_finish(fsm);
         r->phase = APPLY;
         return;
     }
     if (is_at_unwanted_address(fsm, r, key)) {
         vxc_registration_remove_owned(fsm, r->wanted.session, key);
-        r->changed = true;
     }
+}
+
+static void mark_surplus(struct vxc_fsm *fsm, const struct resync *r)
+{
+    vxc_registrations_mark_for_removal(fsm, r->wanted.session, r->wanted.count, 0);
+    /* speed up background removal, or repeated resyncs could outrun it */
+    fsm->reclaim.added += r->wanted.count;
 }
 
 /* ---- the task ---- */
@@ -328,6 +332,9 @@ static bool resync_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_r
         leave_unwanted_addresses_step(fsm, r);
         break;
     case DONE:
+        if (r->uses_mark) {
+            mark_surplus(fsm, r);
+        }
         if (vxc_session_registration_count(fsm, r->wanted.session) != r->wanted.count) {
             vxc_fsm_report_corruption(fsm, VXC_DB_REGISTRATIONS,
                                       "some registrations of a session are missing");

@@ -73,8 +73,8 @@ void vxc_session_remove(struct vxc_fsm *fsm, struct vxc_session *session);
 uint64_t vxc_session_item_count(const struct vxc_session *session);
 void vxc_session_release_item(struct vxc_fsm *fsm, uint64_t session, enum vxc_owned_item_kind kind,
                               struct vxc_slice key);
-/* The row version (vxc_fsm_current_row_version) at which this registration was added; 0 if the
- * session's registrations had no mark then. */
+/* The row version (vxc_fsm_current_row_version) at which this registration was added or exempted
+ * from a mark; 0 if it has not been exempted, and was added while there was no mark. */
 uint64_t vxc_session_registration_row_version(struct vxc_fsm *fsm, uint64_t session,
                                               struct vxc_slice key);
 

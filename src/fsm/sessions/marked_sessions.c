@@ -1,5 +1,6 @@
 /* While a session's registrations are marked for removal, each new one stores its version in its
- * ownership ('o') row, which shows that the mark does not cover it.
+ * ownership ('o') row, which shows that the mark does not cover it. So does each one that a large
+ * resync lists.
  */
 #include "fsm/sessions/marked_sessions.h"
 
@@ -146,16 +147,29 @@ struct vxc_mark *vxc_registrations_find_mark(const struct vxc_fsm *fsm, uint64_t
     return vxc_mark_find(fsm, VXC_MARK_REGISTRATIONS, session_mark_subject(session, subject));
 }
 
-void vxc_registrations_mark_for_removal(struct vxc_fsm *fsm, uint64_t id, uint8_t flags)
+void vxc_registrations_mark_for_removal(struct vxc_fsm *fsm, uint64_t id, uint64_t exempt_count,
+                                        uint8_t flags)
 {
     const struct vxc_session *session = vxc_session_find(fsm, id);
     uint8_t subject[8];
     struct vxc_mark *mark = vxc_mark_add(fsm, VXC_MARK_REGISTRATIONS,
                                          session_mark_subject(id, subject), session->namespace_id);
 
-    mark->rows = session->registrations;
+    mark->rows = session->registrations - exempt_count;
     mark->flags |= flags;
     fsm->address->version++;
+}
+
+void vxc_registration_exempt_from_next_mark(struct vxc_fsm *fsm, uint64_t session,
+                                            struct vxc_slice key)
+{
+    struct vxc_row_key row;
+    uint8_t version[8];
+
+    vxc_session_owned_key(&row, session, VXC_OWNED_REGISTRATION, key);
+    vxc_store_u64(version, vxc_fsm_next_mark_version(fsm));
+    vxc_table_put(fsm->table, VXC_DB_SESSIONS, vxc_row_key_slice(&row),
+                  vxc_slice(version, sizeof version), vxc_slice(NULL, 0));
 }
 
 bool vxc_registration_is_marked(struct vxc_fsm *fsm, uint64_t session, struct vxc_slice key)

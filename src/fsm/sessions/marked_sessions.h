@@ -15,8 +15,14 @@ void vxc_sessions_load_marks(struct vxc_fsm *fsm);
 
 /* Ends a session, or all if `id` is 0, with the event `type`. */
 void vxc_sessions_mark_for_removal(struct vxc_fsm *fsm, uint64_t id, enum vxc_event_type type);
-/* Marks a session's registrations for removal; with VXC_MARK_NODE_ENTRY also its node entry. */
-void vxc_registrations_mark_for_removal(struct vxc_fsm *fsm, uint64_t session, uint8_t flags);
+/* Marks a session's registrations for removal, except the `exempt_count` exempt ones; with
+ * VXC_MARK_NODE_ENTRY also its node entry. */
+void vxc_registrations_mark_for_removal(struct vxc_fsm *fsm, uint64_t session,
+                                        uint64_t exempt_count, uint8_t flags);
+/* `key` is the row key of an unmarked registration that the session owns. The same command must
+ * then mark the session's registrations, before it adds any other mark. */
+void vxc_registration_exempt_from_next_mark(struct vxc_fsm *fsm, uint64_t session,
+                                            struct vxc_slice key);
 
 /* If this is false, the functions below find nothing marked. */
 static inline bool vxc_sessions_have_marks(const struct vxc_fsm *fsm)

@@ -347,7 +347,7 @@ void vxc_session_withdraw_registrations(struct vxc_fsm *fsm, uint64_t session, u
         vxc_session_release_items(fsm, session, kinds, argument, result, done);
         return;
     }
-    vxc_registrations_mark_for_removal(fsm, session, done != NULL ? VXC_MARK_NODE_ENTRY : 0);
+    vxc_registrations_mark_for_removal(fsm, session, 0, done != NULL ? VXC_MARK_NODE_ENTRY : 0);
     if (done != NULL) {
         done(fsm, session, argument, result);
     }

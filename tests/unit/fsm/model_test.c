@@ -238,7 +238,8 @@ struct world {
     uint64_t spaces[3];               /* namespace ids */
     struct vxc_buffer sent[SENT_MAX]; /* commands with sequences, encoded */
     unsigned sent_count;
-    char long_key[2][600]; /* equal but for the last byte */
+    char long_key[2][600];     /* equal but for the last byte */
+    bool favors_registrations; /* so that a resync often finds some to keep */
 };
 
 static uint32_t roll(struct world *w, uint32_t below)
@@ -539,7 +540,7 @@ static void add_command(struct world *w, struct vxc_buffer *entry)
 {
     struct vxc_buffer lists[3] = {{0}, {0}, {0}};
     struct vxc_command c = {.namespace_id = w->spaces[roll(w, 3)]};
-    uint32_t kind = roll(w, 21);
+    uint32_t kind = w->favors_registrations && one_in(w, 2) ? 16 : roll(w, 21);
 
     if (one_in(w, 2)) {
         c.session = one_in(w, 20) ? 999999 : model_session(w->model, roll(w, 100));
@@ -821,6 +822,23 @@ static void check_query(struct world *w, struct node *node)
     vxc_buffer_free(&expected.value);
 }
 
+/* A wrong order lasts only until the next few changes, so a random query would rarely see it. */
+static void check_registrations(struct world *w, struct node *node)
+{
+    for (unsigned i = 0; i < 6; i++) {
+        const struct vxc_command q = {.op = VXC_OP_REGISTRATION_GET,
+                                      .namespace_id = w->spaces[i / 2],
+                                      .name = vxc_slice_of_string(i % 2 == 0 ? "p" : "q")};
+        struct model_result expected = {0};
+        struct vxc_result real;
+
+        vxc_fsm_query(node->fsm, &q, &real);
+        model_query(w->model, &q, &expected);
+        assert_same_answer(w, &q, &real, &expected.result);
+        vxc_buffer_free(&expected.value);
+    }
+}
+
 static void check_members(struct world *w, struct node *node)
 {
     const struct model_member *expected;
@@ -1007,6 +1025,7 @@ static void step(struct world *w)
     check_query(w, &w->fast);
     check_query(w, one_in(w, 2) ? &w->fast : &w->each);
     check_lists(w, one_in(w, 4) ? &w->each : &w->fast);
+    check_registrations(w, &w->fast);
 }
 
 static int remove_one(const char *path, const struct stat *info, int type, struct FTW *ftw)
@@ -1048,6 +1067,7 @@ static void run(uint64_t seed, uint64_t steps)
     assert_non_null(w);
     w->random = seed * 0x9e3779b97f4a7c15ull + 1;
     w->each.each = true;
+    w->favors_registrations = seed % 3 == 0;
     memset(w->long_key, 'L', sizeof w->long_key);
     w->long_key[1][599] = 'M';
     w->log = calloc(steps, sizeof *w->log);

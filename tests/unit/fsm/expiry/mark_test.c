@@ -428,7 +428,8 @@ static uint64_t fill_address(struct harness *h)
     return session;
 }
 
-static void resync(struct harness *h, uint64_t session, uint32_t count)
+/* Returns whether the resync changed anything. */
+static bool run_resync(struct harness *h, uint64_t session, uint32_t count)
 {
     struct vxc_command add = fixture_command(VXC_OP_REGISTRATION_ADD, "a", "new", large_data());
     struct vxc_buffer list = {0}, item = {0};
@@ -439,13 +440,20 @@ static void resync(struct harness *h, uint64_t session, uint32_t count)
         assert_int_equal(vxc_command_encode(&add, &item), 0);
         assert_int_equal(vxc_buffer_put_bytes(&list, vxc_buffer_slice(&item)), 0);
     }
-    assert_true(run_as(h, session,
-                       (struct vxc_command){.op = VXC_OP_REGISTRATION_RESYNC,
-                                            .value = vxc_buffer_slice(&list)})
-                    ->found);
-    assert_int_equal(ask(h, VXC_OP_REGISTRATION_GET, "a", NULL)->number, count);
+    const struct vxc_result *result = run_as(
+        h, session,
+        (struct vxc_command){.op = VXC_OP_REGISTRATION_RESYNC, .value = vxc_buffer_slice(&list)});
+
+    assert_int_equal(result->code, 0);
     vxc_buffer_free(&item);
     vxc_buffer_free(&list);
+    return result->found;
+}
+
+static void resync(struct harness *h, uint64_t session, uint32_t count)
+{
+    assert_true(run_resync(h, session, count));
+    assert_int_equal(ask(h, VXC_OP_REGISTRATION_GET, "a", NULL)->number, count);
 }
 
 static void
@@ -467,6 +475,46 @@ static void marked_registrations_do_not_count_against_the_address_limit(void **s
     resync(h, next, MANY - 1);
     assert_int_equal(add_registration(h, next, "a", "old", 0, large_data())->code, 0);
     assert_int_equal(add_registration(h, next, "a", "old", 1, large_data())->code, VXC_ELIMIT);
+}
+
+static void a_large_resync_leaves_the_registrations_that_it_keeps_unchanged(void **state)
+{
+    struct harness *h = *state;
+    const uint64_t session = open_session(h, "c"), other = open_session(h, "other");
+    struct vxc_buffer before = {0};
+
+    assert_true(add_registration(h, session, "a", "new", 0, large_data())->found);
+    assert_true(add_registration(h, other, "a", "other", 0, "")->found);
+    const struct vxc_slice list = ask(h, VXC_OP_REGISTRATION_GET, "a", NULL)->value;
+
+    assert_int_equal(vxc_buffer_append(&before, list.data, list.size), 0);
+    for (unsigned i = 0; i < MANY; i++) {
+        assert_true(add_registration(h, session, numbered("b", i), "new", 0, "")->found);
+    }
+    (void)watch(h, other, VXC_WATCH_REGISTRATIONS, NULL, NULL);
+    harness_forget(h);
+    assert_true(run_resync(h, session, 1));
+    assert_int_equal(h->event_count, 0);
+    do {
+        assert_true(vxc_slice_equal(ask(h, VXC_OP_REGISTRATION_GET, "a", NULL)->value,
+                                    vxc_buffer_slice(&before)));
+        assert_int_equal(ask(h, VXC_OP_REGISTRATION_LIST, NULL, NULL)->number, 1);
+        restart(h);
+    } while (fixture_reclaim_some(&h->f, LIMIT));
+    assert_int_equal(count_rows(h, VXC_DB_REGISTRATIONS, ""), 1 + 2);
+    vxc_buffer_free(&before);
+}
+
+static void a_resync_that_removes_only_marked_registrations_reports_no_change(void **state)
+{
+    struct harness *h = *state;
+    const uint64_t session = fill_address(h);
+
+    resync(h, session, 1);
+    assert_false(run_resync(h, session, 1)); /* marks them again */
+    vxc_fsm_set_removal_items_max(h->f.fsm, MANY);
+    assert_false(run_resync(h, session, 1));
+    assert_int_equal(count_rows(h, VXC_DB_REGISTRATIONS, ""), 1 + 1);
 }
 
 static void the_node_list_of_a_join_omits_marked_nodes(void **state)
@@ -517,6 +565,8 @@ int main(void)
         test(stored_events_of_a_removed_watch_are_not_replayed_to_a_later_watch),
         test(replacing_the_registrations_of_a_nearly_full_address_stays_within_its_limit),
         test(marked_registrations_do_not_count_against_the_address_limit),
+        test(a_large_resync_leaves_the_registrations_that_it_keeps_unchanged),
+        test(a_resync_that_removes_only_marked_registrations_reports_no_change),
         test(the_node_list_of_a_join_omits_marked_nodes),
         test(a_lock_with_only_marked_waiters_is_free),
         test(a_marked_node_does_not_prevent_the_ephemeral_cleanup),
