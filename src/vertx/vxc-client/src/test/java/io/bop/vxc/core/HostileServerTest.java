@@ -1,5 +1,7 @@
 package io.bop.vxc.core;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bop.vxc.testing.Project;
@@ -57,6 +59,13 @@ class HostileServerTest {
         return message(asked.kind().reply().number, Frame.RESPONSE, asked.frame.requestId, random);
     }
 
+    private void answerNext(Peer peer, Random random) {
+        Peer.Asked asked = peer.asked.poll();
+        if (asked.kind() != Kind.PONG) { // a keepalive has no reply
+            peer.receive(answer(asked, random));
+        }
+    }
+
     /** The vector of that kind, sometimes damaged or cut. */
     private ByteBuffer message(int kind, int flags, int requestId, Random random) {
         byte[] frame = frames.stream().filter(f -> Frame.decode(ByteBuffer.wrap(f)).kind == kind).findFirst().get();
@@ -99,6 +108,21 @@ class HostileServerTest {
                 outcomes::toString);
     }
 
+    @Test
+    void aKeepaliveIsNotAnswered() {
+        Peer peer = new Peer();
+        peer.wantSession(0);
+        peer.ready();
+        for (int index = 1; index <= 100 && peer.asked.size() < 2; index++) {
+            peer.dataEvent(index, 0, 1);
+            peer.tick(100);
+        }
+        peer.take(Kind.PING);
+        assertEquals(Kind.PONG, peer.asked.element().kind());
+        answerNext(peer, new Random(2)); // draws a reply, not an error
+        assertFalse(peer.core.isDown());
+    }
+
     private void step(Peer peer, List<Peer.Noted> calls, Random random) {
         switch (random.nextInt(8)) {
             case 0:
@@ -118,7 +142,7 @@ class HostileServerTest {
             case 3:
             case 4:
                 if (!peer.core.isDown() && !peer.asked.isEmpty()) {
-                    peer.receive(answer(peer.asked.poll(), random));
+                    answerNext(peer, random);
                 }
                 break;
             default:
