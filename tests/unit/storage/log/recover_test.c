@@ -150,9 +150,9 @@ static struct fault fault_apply(struct image *image, uint64_t *seed)
 }
 
 /* One block is wrong in one file of a cleanly closed log: all entries are there and right, or the
- * damage is named. */
+ * damage is named. If it is named by a successful open, only entries up to `base` are missing. */
 static void check_damaged(const char *path, const struct vxc_log_options *options, uint64_t first,
-                          uint64_t last, const struct fault *fault, int *reported)
+                          uint64_t base, uint64_t last, const struct fault *fault, int *reported)
 {
     struct vxc_error err = {0};
     struct vxc_log *log;
@@ -165,6 +165,11 @@ static void check_damaged(const char *path, const struct vxc_log_options *option
         }
         (*reported)++;
         return;
+    }
+    if (vxc_log_corruption_below_base(log) != NULL) {
+        assert_non_null(strstr(vxc_log_corruption_below_base(log), path));
+        (*reported)++;
+        first = base + 1;
     }
     if (vxc_log_last_index(log) != last || vxc_log_first_index(log) > first) {
         fail_msg("%s: entries %llu to %llu were lost in silence (now %llu to %llu)", fault->text,
@@ -224,8 +229,8 @@ static void random_corruption_is_reported_or_harmless(void **state)
             fault = fault_apply(&damaged, &seed);
             image_write(&damaged, path);
             options.io = k % 2 == 0 ? VXC_LOG_IO_AUTO : VXC_LOG_IO_THREAD;
-            check_damaged(path, &ro, first, last, &fault, &reported);
-            check_damaged(path, &options, first, last, &fault, &reported);
+            check_damaged(path, &ro, first, base.index, last, &fault, &reported);
+            check_damaged(path, &options, first, base.index, last, &fault, &reported);
             image_free(&damaged);
         }
         image_free(&whole);
@@ -235,8 +240,10 @@ static void random_corruption_is_reported_or_harmless(void **state)
     folder_remove(path);
 }
 
-static void zeroing_any_block_of_a_closed_log_is_reported_or_harmless(void **state)
+static void zero_each_block(uint64_t base_index)
 {
+    const struct vxc_log_base base = {
+        .index = base_index, .term = 1, .configuration = vxc_slice("conf", 4)};
     struct vxc_log_options options = options_small(VXC_LOG_IO_AUTO);
     char path[PATH_SIZE];
     struct image whole;
@@ -244,10 +251,12 @@ static void zeroing_any_block_of_a_closed_log_is_reported_or_harmless(void **sta
     uint64_t seed = 5;
     int reported = 0;
 
-    (void)state;
     folder_make_fast(path);
     log = log_open_ok(path, &options);
     fill(log, 1, 25, 9000, &seed);
+    if (base_index > 0) {
+        assert_int_equal(compact_and_wait(log, &base, UINT64_MAX, NULL), 0);
+    }
     vxc_log_close(log);
     image_load(&whole, path);
     for (size_t i = 0; i < whole.count; i++) {
@@ -259,12 +268,20 @@ static void zeroing_any_block_of_a_closed_log_is_reported_or_harmless(void **sta
             image_write(&whole, path);
             memcpy(whole.file[i].bytes + at, kept, sizeof kept);
             snprintf(fault.text, sizeof fault.text, "%s: block %zu zeroed", whole.file[i].name, at);
-            check_damaged(path, &options, 1, 25, &fault, &reported);
+            check_damaged(path, &options, 1, base_index, 25, &fault, &reported);
         }
     }
     assert_true(reported > 20);
     image_free(&whole);
     folder_remove(path);
+}
+
+static void zeroing_any_block_of_a_closed_log_is_reported_or_harmless(void **state)
+{
+    (void)state;
+    zero_each_block(0);
+    zero_each_block(15);
+    zero_each_block(25);
 }
 
 static void corruption_is_reported_with_its_file_offset(void **state)
