@@ -62,6 +62,9 @@ void vxc_node_init_budget(struct vxc_node *n)
         n->budget.all = vxc_max_u64(n->budget.all, n->budget.all - n->budget.clean + clean);
         n->budget.clean = clean;
     }
+    if (n->options.is_vxcd) {
+        vxc_process_set_memory_budget(n->budget.all);
+    }
     n->memory.cache_bytes = n->budget.clean;
     log_memory_limit(n);
 }

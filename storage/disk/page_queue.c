@@ -1,6 +1,8 @@
 #include "storage/disk/page_queue.h"
 
 #include "base/minmax.h"
+#include "base/planted.h"
+#include "base/system/memory_usage.h"
 #include "storage/disk/cache_advice.h"
 
 #include <stdlib.h>
@@ -12,6 +14,8 @@ enum {
     MEMORY_DIVISOR = 6,
     QUEUED_BYTES_MAX = 1 << 30, /* the offset of a note has 32 bits */
     SORTED_RANGES_MAX = 16384,  /* if this many arrive in order, queuing more gains nothing */
+    /* growth between two measurements of the process, and so the size of the smallest full queue */
+    MEASURE_INTERVAL_BYTES = 256 * 1024,
 };
 
 struct queued_range {
@@ -52,11 +56,24 @@ int vxc_page_queue_add(struct vxc_page_queue *queue, uint64_t page, uint64_t cou
     return vxc_buffer_append(&queue->ranges, &range, sizeof range);
 }
 
-bool vxc_page_queue_is_full(const struct vxc_page_queue *queue)
+/* Sorting the queue or moving a buffer can briefly need as much memory again as the queue has. */
+static bool exhausts_headroom(struct vxc_page_queue *queue, size_t bytes)
 {
+    if (bytes < queue->measured_at_bytes + MEASURE_INTERVAL_BYTES ||
+        VXC_PLANTED(page_queue_ignores_budget)) {
+        return false;
+    }
+    queue->measured_at_bytes = bytes;
+    return bytes >= vxc_process_memory_headroom();
+}
+
+bool vxc_page_queue_is_full(struct vxc_page_queue *queue)
+{
+    const size_t bytes = queue->ranges.size + queue->notes.size;
+
     return (!queue->unsorted && range_count(queue) >= SORTED_RANGES_MAX) ||
-           queue->ranges.size + queue->notes.size >=
-               vxc_min_u64(queue->file->memory_bytes / MEMORY_DIVISOR, QUEUED_BYTES_MAX);
+           bytes >= vxc_min_u64(queue->file->memory_bytes / MEMORY_DIVISOR, QUEUED_BYTES_MAX) ||
+           exhausts_headroom(queue, bytes);
 }
 
 static int compare_ranges(const void *left, const void *right)
@@ -137,6 +154,7 @@ int vxc_page_queue_visit_sorted(struct vxc_page_queue *queue, void *data,
     vxc_buffer_clear(&queue->ranges);
     vxc_buffer_clear(&queue->notes);
     queue->unsorted = false;
+    queue->measured_at_bytes = 0;
     queue->first = queue->end = 0;
     return rv;
 }

@@ -36,7 +36,8 @@ struct vxc_page_queue {
     /* private */
     struct vxc_buffer ranges;
     bool unsorted;
-    uint64_t first, end; /* pages of the request that is being visited */
+    size_t measured_at_bytes; /* its size when the process's memory was last measured */
+    uint64_t first, end;      /* pages of the request that is being visited */
 };
 
 /* A nonzero result stops the visits. */
@@ -44,8 +45,9 @@ typedef int (*vxc_page_queue_visit_cb)(void *data, uint64_t page, const uint8_t 
 
 /* Queues `count` pages. `note_at` is an offset in `notes`. VXC_ENOMEM. */
 int vxc_page_queue_add(struct vxc_page_queue *queue, uint64_t page, uint64_t count, size_t note_at);
-/* Whether the caller should visit the queued pages before adding more, to limit memory use. */
-bool vxc_page_queue_is_full(const struct vxc_page_queue *queue);
+/* Whether the caller should visit the queued pages before adding more, to stay within the available
+ * memory and the process's budget (base/system/memory_usage.h). */
+bool vxc_page_queue_is_full(struct vxc_page_queue *queue);
 int vxc_page_queue_visit_sorted(struct vxc_page_queue *queue, void *data,
                                 vxc_page_queue_visit_cb on_visit);
 /* Whether the current request has read these pages as a gap between queued ranges. If so, the

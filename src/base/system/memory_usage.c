@@ -3,11 +3,14 @@
 #include "base/minmax.h"
 
 #include <fcntl.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <unistd.h>
+
+static _Atomic uint64_t budget_bytes = UINT64_MAX;
 
 /* The text is empty if the file cannot be read. */
 static void read_text(const char *path, char *text, size_t size)
@@ -44,6 +47,19 @@ uint64_t vxc_process_anonymous_bytes(void)
     resident = parse_numeric_field(text, STATM_RESIDENT);
     return (resident - vxc_min_u64(resident, parse_numeric_field(text, STATM_FILES))) *
            (uint64_t)sysconf(_SC_PAGESIZE);
+}
+
+void vxc_process_set_memory_budget(uint64_t bytes)
+{
+    atomic_store(&budget_bytes, bytes);
+}
+
+uint64_t vxc_process_memory_headroom(void)
+{
+    const uint64_t budget = atomic_load(&budget_bytes);
+
+    return budget == UINT64_MAX ? budget
+                                : budget - vxc_min_u64(budget, vxc_process_anonymous_bytes());
 }
 
 uint64_t vxc_process_mapped_file_bytes(void)

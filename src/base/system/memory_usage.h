@@ -8,6 +8,11 @@
 /* Bytes of anonymous memory that this process has resident; 0 = unknown. */
 uint64_t vxc_process_anonymous_bytes(void);
 
+/* Sets the bytes of anonymous memory that this process should stay within. */
+void vxc_process_set_memory_budget(uint64_t bytes);
+/* Bytes by which the anonymous memory is below that budget; UINT64_MAX if none is set. */
+uint64_t vxc_process_memory_headroom(void);
+
 /* Resident bytes of this process's mapped files; 0 = unknown. */
 uint64_t vxc_process_mapped_file_bytes(void);
 

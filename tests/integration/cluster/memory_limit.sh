@@ -5,6 +5,8 @@
 . "$(dirname "$0")/../../lib/node.sh"
 # shellcheck source=../../lib/cluster.sh
 . "$(dirname "$0")/../../lib/cluster.sh"
+# shellcheck source=../../lib/memory.sh
+. "$(dirname "$0")/../../lib/memory.sh"
 
 MEMORY_MIB=128
 times=${MEMORY_STATE_TIMES:-1}
@@ -15,33 +17,11 @@ keys=$((times * MEMORY_MIB * 256 * 3))
 options=(--election-timeout "$((3 + 2 * times))s")
 limited=("${options[@]}" --memory "${MEMORY_MIB}M")
 
-# Prints the anonymous memory of the given processes in KiB, 50 times a second.
-sample() {
-    local pid name value
-    while [ -e "$work/sampling" ]; do
-        for pid; do
-            while read -r name value _; do
-                [ "$name" != RssAnon: ] || echo "$value"
-            done <"/proc/$pid/status"
-        done
-        nap 0.02
-    done
-}
-
 # within WHAT IDS COMMAND…: the command succeeds, and those members keep to the limit meanwhile.
 within() {
-    local what=$1 id pids=() sampler highest
+    local id pids=()
     for id in $2; do pids+=("${member_pids[$id]}"); done
-    shift 2
-    touch "$work/sampling"
-    sample "${pids[@]}" >"$work/samples" &
-    sampler=$!
-    check "$what" "$@"
-    rm "$work/sampling"
-    wait $sampler
-    highest=$(sort -n "$work/samples" | tail -n 1)
-    check "$what: at most 1.1 times $MEMORY_MIB MiB ($((highest / 1024)) MiB)" \
-        test "$highest" -le $((MEMORY_MIB * 1024 * 11 / 10))
+    check_within_memory "$1" $MEMORY_MIB "${pids[*]}" "${@:3}"
 }
 
 # shellcheck disable=SC2317 # called by within

@@ -34,6 +34,7 @@ vxc_test(storage state/table SOAK LINK vxc_state)
 vxc_test(storage state/verify LINK vxc_state -Wl,--wrap=vxc_memory_limit_get)
 # Not under TSan: it runs single-threaded, in hundreds of child processes.
 vxc_test(storage out_of_memory SOAK VXC_MEMORY_STRIDE=1 UNSEEDED NO_TSAN SOURCES ${FAILING_HEAP} LINK vxc_snapshot)
+vxc_test(storage disk/page_queue LINK vxc_disk)
 vxc_test(storage disk/volume LINK vxc_disk -Wl,--wrap=lseek)
 # In the system tier, because it needs TMPDIR on a disk.
 add_executable(storage_state_access_test state/access_test.c)
