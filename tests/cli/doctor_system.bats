@@ -73,12 +73,14 @@ print(f"1 1 {os.major(device)}:{os.minor(device)} / / rw - fuse none rw")' >proc
 }
 
 # examine_while_locked MOUNTS FILE: runs the commands MOUNTS in a mount namespace, and examines the
-# directory "data" while a process that is limited to 700 open files holds a lock on FILE.
+# directory "data" while a process that is limited to 700 open files holds a lock on FILE. From its own
+# user namespace, vxc cannot inspect that process's descriptors, as with the process of another user.
 examine_while_locked() {
     unshare --map-root-user --mount true 2>/dev/null || skip "mount namespaces are not available"
     # shellcheck disable=SC2016 # the shell inside expands it
     unshare --map-root-user --mount bash -c 'eval "$1" && ulimit -Sn 700 &&
-        flock -o "$2" prlimit --nofile=900 vxc -o json doctor --data data >one' - "$@" || [ $? -eq 1 ]
+        flock -o "$2" prlimit --nofile=900 unshare --map-root-user vxc -o json doctor --data data >one' - "$@" ||
+        [ $? -eq 1 ]
     report=$(cat one)
 }
 

@@ -12,14 +12,16 @@ struct vxc_file_lock {
     bool is_exclusive;
     int pid;         /* of the holder, in this pid namespace; 0 or less if unknown */
     long first_byte; /* offset in the file */
-    /* If false, the lock can belong to another file with the same inode number. It can also belong
-     * to this one: on btrfs and overlayfs, stat() reports a different device than /proc/locks. */
+    /* False only if the file's mount is unknown. The lock may then belong to another file with the
+     * same inode number, or to this one: on btrfs and overlayfs, stat() reports a different device
+     * than /proc/locks. */
     bool is_on_same_device;
 };
 
 struct vxc_file_lock_iterator {
     struct stat file;
-    FILE *list; /* NULL if the file or /proc/locks is inaccessible */
+    dev_t mount_device; /* 0 if unknown */
+    FILE *list;         /* NULL if the file or /proc/locks is inaccessible */
 };
 
 /* An inaccessible file has no locks. */

@@ -32,6 +32,7 @@ static struct {
     struct vxc_error err;
     pid_t exiting_tool; /* killed at the store's next pause; 0 = none */
     char locks[256];    /* replaces /proc/locks unless it is empty */
+    bool hides_mounts;
 } f;
 
 static void kill_tool(pid_t pid)
@@ -56,6 +57,9 @@ __typeof__(fopen) __wrap_fopen, __wrap_fopen64, __real_fopen;
 
 FILE *__wrap_fopen(const char *path, const char *mode)
 {
+    if (f.hides_mounts && strcmp(path, "/proc/self/mountinfo") == 0) {
+        return NULL;
+    }
     return f.locks[0] != '\0' && strcmp(path, "/proc/locks") == 0
                ? fmemopen(f.locks, strlen(f.locks), "r")
                : __real_fopen(path, mode);
@@ -359,11 +363,14 @@ the_reader_pid_lookup_prefers_a_file_lock_on_the_same_device_as_the_lock_file(vo
     assert_int_equal(try_open(false), 0);
     join_path(f.lock, f.path, "lock.mdb");
     assert_int_equal(stat(f.lock, &st), 0);
-    add_reader_lock(100, st.st_dev + 1, st.st_ino);
+    add_reader_lock(100, makedev(4000, 1), st.st_ino);
+    assert_int_equal(vxc_store_translate_reader_pid(f.store, 17), 0);
+    f.hides_mounts = true;
     assert_int_equal(vxc_store_translate_reader_pid(f.store, 17), 100); /* as on btrfs */
     add_reader_lock(200, st.st_dev, st.st_ino);
-    add_reader_lock(300, st.st_dev + 2, st.st_ino);
+    add_reader_lock(300, makedev(4000, 2), st.st_ino);
     assert_int_equal(vxc_store_translate_reader_pid(f.store, 17), 200);
+    f.hides_mounts = false;
     f.locks[0] = '\0';
 }
 
