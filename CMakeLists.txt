@@ -4,7 +4,7 @@
 #                                    → consensus → fsm → state → disk → base
 #                                    → snapshot → state, log → disk
 #           client → wire, tls → base
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 4.4)
 
 # The product has one version. It is stored in the POM because Maven cannot read it from another file.
 set(version_file ${CMAKE_CURRENT_SOURCE_DIR}/src/vertx/pom.xml)
@@ -39,7 +39,7 @@ option(VXC_FUZZ "build the libFuzzer targets (clang only)" OFF)
 option(VXC_COVERAGE "measure line and branch coverage" OFF)
 set(VXC_SANITIZE "" CACHE STRING "sanitizers, as in -fsanitize=: address,undefined or thread")
 
-set(CMAKE_C_STANDARD 11)
+set(CMAKE_C_STANDARD 23)
 set(CMAKE_C_STANDARD_REQUIRED ON)
 set(CMAKE_C_EXTENSIONS OFF)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
@@ -49,9 +49,9 @@ if(PROJECT_IS_TOP_LEVEL)
     # -O3 makes this program larger, not faster.
     set(CMAKE_C_FLAGS_RELEASE "-O2 -DNDEBUG")
     # Warnings depend on the compiler and the optimization level, and a new one must not stop a user's build. They are
-    # errors only in the builds that the tests use, with the compilers of Debian 12 and 13.
+    # errors only in the builds that the tests use, with GCC 16 and the compilers of Debian 12 and 13.
     if((CMAKE_BUILD_TYPE STREQUAL "Release" OR VXC_SANITIZE)
-            AND "${CMAKE_C_COMPILER_ID} ${CMAKE_C_COMPILER_VERSION}" MATCHES "^(GNU (12|14)|Clang (14|19))[.]")
+            AND "${CMAKE_C_COMPILER_ID} ${CMAKE_C_COMPILER_VERSION}" MATCHES "^(GNU (12|14|16)|Clang (14|19))[.]")
         add_compile_options(-Werror)
     endif()
 elseif(NOT VXC_TOOLS AND NOT VXC_INSTALL)
@@ -68,9 +68,7 @@ add_compile_definitions(VXC_VERSION="${VXC_BUILD_VERSION}" _GNU_SOURCE=)
 add_compile_options(-Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes
     -Wmissing-prototypes -Wold-style-definition -Wvla -Wformat=2 -Wundef -Wpointer-arith
     -Wcast-qual -Wwrite-strings -fstack-protector-strong -fno-strict-aliasing)
-if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_C_COMPILER_VERSION VERSION_GREATER_EQUAL 12)
-    add_compile_options(-ftrivial-auto-var-init=zero)
-endif()
+add_compile_options($<$<C_COMPILER_ID:GNU>:-ftrivial-auto-var-init=zero>)
 # This warning depends on the optimizer, so another compiler may report false positives.
 add_compile_options($<$<C_COMPILER_ID:GNU>:-Wno-error=maybe-uninitialized>)
 if(CMAKE_BUILD_TYPE STREQUAL "Release")

@@ -9,13 +9,17 @@
 
 /* Exempts a large local on a hot path from automatic zeroing (-ftrivial-auto-var-init). It must be
  * written before it is read. */
-#if defined(__has_attribute)
 #if __has_attribute(uninitialized)
 #define VXC_UNINITIALIZED __attribute__((uninitialized))
-#endif
-#endif
-#ifndef VXC_UNINITIALIZED
+#else
 #define VXC_UNINITIALIZED
+#endif
+
+/* Marks a byte array that a string literal fills completely, without its terminator. */
+#if __has_attribute(nonstring)
+#define VXC_NONSTRING __attribute__((nonstring))
+#else
+#define VXC_NONSTRING
 #endif
 
 /* Aborts with a report if the condition is false. One fact per check, no side effects. */

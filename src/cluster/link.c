@@ -6,6 +6,7 @@
 #include "net/dial.h"
 #include "tls/stream.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -15,7 +16,7 @@ static bool begin_handshake(struct link *link)
 {
     const struct vxc_tls_stream *tls = vxc_conn_tls(link->conn);
 
-    _Static_assert(VXC_BINDING_SIZE == (int)VXC_TLS_BINDING_SIZE, "a proof has all of it");
+    static_assert(VXC_BINDING_SIZE == (int)VXC_TLS_BINDING_SIZE, "a proof has all of it");
     link->deadline_ms = vxc_cluster_now_ms(link->cluster) + VXC_PEER_HANDSHAKE_MS;
     return tls == NULL || vxc_tls_stream_channel_binding(tls, link->transcript.binding);
 }

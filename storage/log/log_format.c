@@ -15,8 +15,8 @@
  * version. */
 enum { AT_MAGIC = 0, AT_CRC = 8, AT_VERSION = 12, AT_BODY = 16 };
 
-static const uint8_t BASE_MAGIC[8] = "VXCBASE\n";
-static const uint8_t SEGMENT_MAGIC[8] = "VXCSEGM\n";
+static const uint8_t BASE_MAGIC[8] VXC_NONSTRING = "VXCBASE\n";
+static const uint8_t SEGMENT_MAGIC[8] VXC_NONSTRING = "VXCSEGM\n";
 #define UNIT_MAGIC 0x55435856u /* "VXCU" */
 
 static_assert(VXC_LOG_UNIT_SIZE_MAX <= UINT32_MAX, "a unit's size fits its field");

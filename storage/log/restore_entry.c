@@ -35,7 +35,7 @@ enum {
     CLOCK_DIFFERENCE_MAX_US = 60000000,
 };
 
-static const uint8_t magic[8] = "VXCREST\n";
+static const uint8_t magic[8] VXC_NONSTRING = "VXCREST\n";
 
 /* ---- the record ---- */
 

@@ -30,7 +30,7 @@ enum {
     VOTE_VERSION = 1,
 };
 
-static const uint8_t MAGIC[8] = "VXCVOTE\n";
+static const uint8_t MAGIC[8] VXC_NONSTRING = "VXCVOTE\n";
 
 struct vote_record {
     uint64_t node_id;

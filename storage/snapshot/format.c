@@ -7,9 +7,9 @@
 #include <lz4.h>
 #include <zlib.h>
 
-static const uint8_t MAGIC[8] = "VXCIMAGE";
-static const uint8_t CHUNK_MAGIC[4] = "CHNK";
-static const uint8_t TRAILER_MAGIC[4] = "TAIL";
+static const uint8_t MAGIC[8] VXC_NONSTRING = "VXCIMAGE";
+static const uint8_t CHUNK_MAGIC[4] VXC_NONSTRING = "CHNK";
+static const uint8_t TRAILER_MAGIC[4] VXC_NONSTRING = "TAIL";
 
 /* Field offsets in the header (docs/reference/format.md). The CRC covers what follows it. */
 enum {

@@ -29,7 +29,7 @@ enum {
     FLAG_KEEP_LOG = 1,
 };
 
-static const uint8_t magic[8] = "VXCINST\n";
+static const uint8_t magic[8] VXC_NONSTRING = "VXCINST\n";
 
 /* ---- encoding of the intent ---- */
 

@@ -1,5 +1,6 @@
 #include "storage/snapshot/unpacker.h"
 
+#include "base/check.h"
 #include "base/crc.h"
 #include "base/limits.h"
 #include "base/minmax.h"
@@ -29,7 +30,7 @@ enum {
     AT_HEADER = 64,
 };
 
-static const uint8_t MAGIC[8] = "VXCPART\n";
+static const uint8_t MAGIC[8] VXC_NONSTRING = "VXCPART\n";
 
 struct unpack_job {
     struct vxc_unpacker *unpacker;

@@ -9,7 +9,7 @@ setup() {
 # register WORDS: checks a test's command as vxc_add_test() does.
 register() {
     cat >"$BATS_TEST_TMPDIR/register.cmake" <<END
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 4.4)
 include("$PWD/tests/runner/register.cmake")
 function(vxc_register_test)
 endfunction()

@@ -198,7 +198,7 @@ static void on_reply(void *data, const struct vxc_reply *reply)
         break;
     case VXC_ETIMEOUT:
         note_given_up(load, op, reply);
-        /* fallthrough */
+        [[fallthrough]];
     case VXC_EUNKNOWN:
     case VXC_ECANCELED:
         world->counts.unknown++;

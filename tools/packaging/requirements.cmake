@@ -1,5 +1,5 @@
-# The system's compiler and libraries. Each minimum is at most the oldest version on a supported platform
-# (Ubuntu 22.04, RHEL 9), and tests/integration/install/source_build.sh builds against it.
+# The system's compiler and libraries. Each library's minimum is at most the oldest version on a supported
+# platform (Ubuntu 22.04, RHEL 9), and tests/integration/install/source_build.sh builds against it.
 include(CheckCSourceCompiles)
 find_package(PkgConfig REQUIRED)
 find_package(Threads REQUIRED)
@@ -25,13 +25,15 @@ macro(vxc_require_module name)
     endif()
 endmacro()
 
+# The project is developed with GCC 16. The packages and the static programs are built with Debian 12's compilers,
+# which match its libraries and include a cross compiler, so the source uses only the part of C23 that GCC 12 has.
+if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_C_COMPILER_VERSION VERSION_LESS 12)
+    string(APPEND unmet "  gcc>=12\n")
+endif()
 vxc_require_module(DEFLATE libdeflate>=1.9)
 vxc_require_module(SSL libssl>=3)
 vxc_require_module(CRYPTO libcrypto>=3)
 if(VXC_NODE)
-    if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_C_COMPILER_VERSION VERSION_LESS 11)
-        string(APPEND unmet "  gcc>=11\n")
-    endif()
     vxc_require_header(GLIBC_MIN glibc>=2.34 features.h "__GLIBC_PREREQ(2, 34)")
     vxc_require_header(LINUX_MIN "kernel headers>=5.14" linux/version.h "LINUX_VERSION_CODE >= KERNEL_VERSION(5, 14, 0)")
     vxc_require_module(UV libuv>=1.42)

@@ -158,7 +158,7 @@ static void consume_literal(struct format_parser *m, char c)
             break;
         }
         m->state = IN_KEY;
-        /* fall through */
+        [[fallthrough]];
     case IN_KEY:
         if (c == '=') {
             m->state = IN_WORD;

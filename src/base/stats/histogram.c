@@ -1,8 +1,10 @@
 #include "histogram.h"
 
+#include <assert.h>
+
 enum { PARTS_BITS = 6 };
 
-_Static_assert(1 << PARTS_BITS == VXC_HISTOGRAM_PARTS, "parts are a power of two");
+static_assert(1 << PARTS_BITS == VXC_HISTOGRAM_PARTS, "parts are a power of two");
 
 static unsigned bucket_of(uint64_t value)
 {

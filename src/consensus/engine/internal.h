@@ -25,27 +25,28 @@
 
 #include "consensus/engine/engine.h"
 
+#include <assert.h>
 #include <raft.h>
 
 #if !defined(RAFT_VERSION_NUMBER) || RAFT_VERSION_NUMBER != 2201
 #error "needs libraft 0.22.1 exactly: older ones lose data, newer ones own memory differently"
 #endif
 
-_Static_assert((int)VXC_LOG_COMMAND == (int)RAFT_COMMAND, "entry types are the engine's");
-_Static_assert((int)VXC_LOG_BARRIER == (int)RAFT_BARRIER, "entry types are the engine's");
-_Static_assert((int)VXC_LOG_CHANGE == (int)RAFT_CHANGE, "entry types are the engine's");
-_Static_assert((int)VXC_ENGINE_APPEND == (int)RAFT_APPEND_ENTRIES, "message types too");
-_Static_assert((int)VXC_ENGINE_APPEND_RESULT == (int)RAFT_APPEND_ENTRIES_RESULT, "…");
-_Static_assert((int)VXC_ENGINE_VOTE == (int)RAFT_REQUEST_VOTE, "…");
-_Static_assert((int)VXC_ENGINE_VOTE_RESULT == (int)RAFT_REQUEST_VOTE_RESULT, "…");
-_Static_assert((int)VXC_ENGINE_SNAPSHOT == (int)RAFT_INSTALL_SNAPSHOT, "…");
-_Static_assert((int)VXC_ENGINE_TIMEOUT_NOW == (int)RAFT_TIMEOUT_NOW, "…");
-_Static_assert((int)VXC_ENGINE_FOLLOWER == (int)RAFT_FOLLOWER, "and roles");
-_Static_assert((int)VXC_ENGINE_CANDIDATE == (int)RAFT_CANDIDATE, "…");
-_Static_assert((int)VXC_ENGINE_LEADER == (int)RAFT_LEADER, "…");
-_Static_assert((int)VXC_MEMBER_STANDBY == (int)RAFT_STANDBY, "and members");
-_Static_assert((int)VXC_MEMBER_VOTER == (int)RAFT_VOTER, "…");
-_Static_assert((int)VXC_MEMBER_SPARE == (int)RAFT_SPARE, "…");
+static_assert((int)VXC_LOG_COMMAND == (int)RAFT_COMMAND, "entry types are the engine's");
+static_assert((int)VXC_LOG_BARRIER == (int)RAFT_BARRIER, "entry types are the engine's");
+static_assert((int)VXC_LOG_CHANGE == (int)RAFT_CHANGE, "entry types are the engine's");
+static_assert((int)VXC_ENGINE_APPEND == (int)RAFT_APPEND_ENTRIES, "message types too");
+static_assert((int)VXC_ENGINE_APPEND_RESULT == (int)RAFT_APPEND_ENTRIES_RESULT, "…");
+static_assert((int)VXC_ENGINE_VOTE == (int)RAFT_REQUEST_VOTE, "…");
+static_assert((int)VXC_ENGINE_VOTE_RESULT == (int)RAFT_REQUEST_VOTE_RESULT, "…");
+static_assert((int)VXC_ENGINE_SNAPSHOT == (int)RAFT_INSTALL_SNAPSHOT, "…");
+static_assert((int)VXC_ENGINE_TIMEOUT_NOW == (int)RAFT_TIMEOUT_NOW, "…");
+static_assert((int)VXC_ENGINE_FOLLOWER == (int)RAFT_FOLLOWER, "and roles");
+static_assert((int)VXC_ENGINE_CANDIDATE == (int)RAFT_CANDIDATE, "…");
+static_assert((int)VXC_ENGINE_LEADER == (int)RAFT_LEADER, "…");
+static_assert((int)VXC_MEMBER_STANDBY == (int)RAFT_STANDBY, "and members");
+static_assert((int)VXC_MEMBER_VOTER == (int)RAFT_VOTER, "…");
+static_assert((int)VXC_MEMBER_SPARE == (int)RAFT_SPARE, "…");
 
 enum {
     ADDRESS_SIZE = 24, /* bytes: a node id in decimal */

@@ -111,8 +111,12 @@ bool vxc_replica_has_voter_vacancy_for(struct vxc_replica *replica, uint64_t id)
 {
     struct vxc_placement_members placement;
 
-    return replica->ready &&
-           vxc_placement_has_vacancy(&placement, reconcile(replica, &placement), id);
+    if (!replica->ready) {
+        return false;
+    }
+    const struct vxc_intended_topology *intended = reconcile(replica, &placement);
+
+    return vxc_placement_has_vacancy(&placement, intended, id);
 }
 
 const struct vxc_intended_topology *vxc_replica_intended_topology(const struct vxc_replica *replica)

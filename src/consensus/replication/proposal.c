@@ -1,5 +1,7 @@
 #include "consensus/replication/proposal.h"
 
+#include <assert.h>
+
 #include "base/check.h"
 #include "base/error.h"
 #include "base/memory.h"
@@ -13,10 +15,10 @@ enum {
     ENTRIES_MASK = VXC_PROPOSAL_ENTRIES_MAX - 1,
 };
 
-_Static_assert((VXC_PROPOSALS_MAX & WAITING_MASK) == 0, "a ring's size is a power of two");
-_Static_assert((VXC_PROPOSAL_ENTRIES_MAX & ENTRIES_MASK) == 0, "a ring's size is a power of two");
-_Static_assert(VXC_ENTRY_SIZE_MAX + VXC_PROPOSAL_OVERHEAD < VXC_LOG_UNCOMMITTED_MAX,
-               "one largest command is always admitted when nothing else is on its way");
+static_assert((VXC_PROPOSALS_MAX & WAITING_MASK) == 0, "a ring's size is a power of two");
+static_assert((VXC_PROPOSAL_ENTRIES_MAX & ENTRIES_MASK) == 0, "a ring's size is a power of two");
+static_assert(VXC_ENTRY_SIZE_MAX + VXC_PROPOSAL_OVERHEAD < VXC_LOG_UNCOMMITTED_MAX,
+              "one largest command is always admitted when nothing else is on its way");
 
 int vxc_proposals_init(struct vxc_proposals *proposals)
 {

@@ -13,14 +13,16 @@
  * info, from which other clients learn of the close.
  */
 #include "base/check.h"
+
 #include "base/memory.h"
 #include "base/minmax.h"
 #include "base/planted.h"
 #include "base/timing/loop_gap.h"
 #include "gateway/internal.h"
+#include <assert.h>
 
 enum { CHECK_MS_MIN = 20, CHECK_MS_MAX = 1000 };
-_Static_assert(CHECK_MS_MAX < VXC_LEASE_PAUSE_MS, "an idle loop must not count as paused");
+static_assert(CHECK_MS_MAX < VXC_LEASE_PAUSE_MS, "an idle loop must not count as paused");
 /* Close markers for an application node's info. They are white space, so that JSON stays valid for
  * clients that ignore them. */
 enum { MARKER_CLOSED = ' ', MARKER_OUTLASTED = '\t' };

@@ -145,7 +145,7 @@ int vxc_option_set(struct vxc_config *config, const struct vxc_option *o, const 
                                  "127.0.0.1",
                                  where, value);
         }
-        /* fall through */
+        [[fallthrough]];
     case KIND_TEXT:
         if (value[0] == '\0' && o->default_value[0] != '\0') {
             return vxc_error_set(err, VXC_EINVAL,

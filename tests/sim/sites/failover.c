@@ -143,7 +143,7 @@ static int first_attempt(struct world *world, unsigned site, uint32_t flags)
         return failover_ask(world, site, flags);
     case 6:
         (void)failover_ask(world, site, flags | VXC_FAILOVER_DRY_RUN);
-        /* fallthrough */
+        [[fallthrough]];
     default:
         return failover_ask(world, site, flags);
     }

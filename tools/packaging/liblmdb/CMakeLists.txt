@@ -1,6 +1,6 @@
 # The target vxc_lmdb: the system's LMDB if it is a supported release, and otherwise a static library that is compiled
 # in the build directory. This directory can also be built alone.
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 4.4)
 if(CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
     project(liblmdb LANGUAGES C)
     find_package(PkgConfig REQUIRED)

@@ -2,7 +2,7 @@
 # the required version (src/consensus/README.md); otherwise it is compiled in the build directory.
 #
 # This directory can also be built alone, which tests/cluster/old_build.py does for earlier releases.
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 4.4)
 if(CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
     project(libraft LANGUAGES C)
     find_package(PkgConfig REQUIRED)

@@ -6,9 +6,10 @@
 #include "base/log/async_output.h"
 #include "wire/frame.h"
 
+#include <assert.h>
 #include <unistd.h>
 
-_Static_assert(VXC_PROTOCOL_VERSION == 1, "the greeting names the version");
+static_assert(VXC_PROTOCOL_VERSION == 1, "the greeting names the version");
 
 const char *vxc_greeting(void)
 {
