@@ -42,26 +42,26 @@
     <skipITs>false</skipITs>
     <!-- those of Vert.x that run against vxcd; -Dvxc.suites=**/suites/BopHATest.java: one of them -->
     <vxc.suites>**/suites/*Test.java</vxc.suites>
-    <junit.version>5.14.0</junit.version> <!-- that of vertx-junit5 -->
-    <junit.platform.version>1.14.0</junit.platform.version> <!-- must match junit.version -->
-    <japicmp.version>0.26.1</japicmp.version>
+    <junit.version>5.14.5</junit.version> <!-- JUnit 6 does not run on Java 8 and 11 -->
+    <junit.platform.version>1.14.5</junit.platform.version> <!-- must match junit.version -->
+    <japicmp.version>0.26.2</japicmp.version>
     <junit4.version>4.13.2</junit4.version>
     <vertx4.version>4.5.38</vertx4.version>
-    <vertx5.version>5.2.3</vertx5.version> <!-- the newest release that includes Vert.x Web and its auth providers -->
+    <vertx5.version>5.2.4</vertx5.version> <!-- the newest release that includes Vert.x Web and its auth providers -->
     <vertx5.core.version>5.2.5</vertx5.core.version> <!-- the newest core, which the embedded artifact bundles -->
     <!-- The same jars are tested with the oldest supported releases, and with the minor version in between. -->
     <vertx4.oldest.version>4.5.0</vertx4.oldest.version>
     <vertx5.oldest.version>5.0.0</vertx5.oldest.version>
     <vertx5.previous.version>5.1.6</vertx5.previous.version>
-    <quarkus.version>3.33.2</quarkus.version> <!-- long-term support; it has Vert.x 4.5 -->
-    <quarkus4.version>4.0.2</quarkus4.version>
+    <quarkus.version>3.40.2.1</quarkus.version> <!-- long-term support; it has Vert.x 4.5 -->
+    <quarkus4.version>4.0.2.1</quarkus4.version>
     <quarkus4.vertx.version>5.2.3</quarkus4.vertx.version> <!-- that of its quarkus-bom -->
     <!-- These modules lag behind vertx-core. Each has its newest release that is published completely. -->
     <vertx4.health.version>4.5.36</vertx4.health.version>
     <vertx4.oauth2.version>4.5.36</vertx4.oauth2.version>
     <vertx4.discovery.version>4.5.27</vertx4.discovery.version>
     <vertx5.discovery.version>5.0.10</vertx5.discovery.version>
-    <micrometer.version>1.17.0</micrometer.version>
+    <micrometer.version>1.18.1</micrometer.version>
     <assertj.version>3.27.7</assertj.version>
     <guava.version>32.1.2-jre</guava.version> <!-- that of vertx-dependencies -->
     <awaitility.version>1.7.0</awaitility.version>
@@ -123,17 +123,17 @@
       <plugins>
         <plugin>
           <artifactId>maven-clean-plugin</artifactId>
-          <version>3.3.2</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-resources-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-compiler-plugin</artifactId>
-          <version>3.13.0</version>
+          <version>3.16.0</version>
           <configuration>
-            <release>8</release>
+            <release>8</release> <!-- the libraries run wherever Vert.x 4.5 does -->
             <compilerArgs>
               <arg>-Xlint:-options,cast,deprecation,fallthrough,finally,overrides,rawtypes,static,try,unchecked,varargs</arg>
               <arg>-Werror</arg>
@@ -142,7 +142,7 @@
         </plugin>
         <plugin>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.2.5</version>
+          <version>3.7.0</version>
           <configuration>
             <systemPropertyVariables>
               <test.root>${vxc.root}</test.root>
@@ -174,7 +174,7 @@
         </plugin>
         <plugin>
           <artifactId>maven-jar-plugin</artifactId>
-          <version>3.4.1</version>
+          <version>3.5.1</version>
           <configuration>
             <archive>
               <manifestEntries>
@@ -208,7 +208,7 @@
         <!-- The next two run after "package", so that building for the tests does not pay for them. -->
         <plugin>
           <artifactId>maven-source-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.5.0</version>
           <executions>
             <execution>
               <phase>verify</phase>
@@ -218,7 +218,7 @@
         </plugin>
         <plugin>
           <artifactId>maven-javadoc-plugin</artifactId>
-          <version>3.11.2</version>
+          <version>3.12.0</version>
           <configuration>
             <!-- Only the supported API (tests/java/boundary). Internals in the other packages are @hidden. -->
             <excludePackageNames>*.impl:*.impl.*:io.bop.vxc.core:io.bop.vxc.tls:io.bop.vxc.wire</excludePackageNames>
@@ -245,16 +245,16 @@
         </plugin>
         <plugin>
           <artifactId>maven-antrun-plugin</artifactId>
-          <version>3.1.0</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-shade-plugin</artifactId>
-          <version>3.6.0</version>
+          <version>3.6.2</version>
         </plugin>
         <!-- target/classpath: what a program of the module runs with -->
         <plugin>
           <artifactId>maven-dependency-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.11.0</version>
           <executions>
             <execution>
               <id>classpath</id>
@@ -278,15 +278,22 @@
             <violationSeverity>warning</violationSeverity>
             <consoleOutput>true</consoleOutput>
           </configuration>
+          <dependencies>
+            <dependency>
+              <groupId>com.puppycrawl.tools</groupId>
+              <artifactId>checkstyle</artifactId>
+              <version>14.6.0</version>
+            </dependency>
+          </dependencies>
         </plugin>
         <plugin>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.2</version>
+          <version>3.2.0</version>
         </plugin>
         <!-- Examples and internal modules set maven.deploy.skip. -->
         <plugin>
           <artifactId>maven-deploy-plugin</artifactId>
-          <version>3.1.2</version>
+          <version>3.2.0</version>
           <configuration>
             <deployAtEnd>true</deployAtEnd> <!-- a failed build must not publish half a release -->
           </configuration>
@@ -294,11 +301,27 @@
       </plugins>
     </pluginManagement>
     <plugins>
+      <plugin>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <version>3.8.0</version>
+        <executions>
+          <execution>
+            <id>toolchain</id>
+            <goals><goal>enforce</goal></goals>
+            <configuration>
+              <rules>
+                <requireJavaVersion><version>25</version></requireJavaVersion>
+                <requireMavenVersion><version>3.10</version></requireMavenVersion>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <!-- Resolves the revision property in installed POMs, so that other projects can depend on them. -->
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>flatten-maven-plugin</artifactId>
-        <version>1.7.3</version>
+        <version>1.10.2</version>
         <configuration>
           <flattenMode>resolveCiFriendliesOnly</flattenMode>
           <updatePomFile>true</updatePomFile>
@@ -353,7 +376,7 @@
         <module>example-quarkus</module>
       </modules>
     </profile>
-    <!-- Only with -Pquarkus4, because Quarkus 4 needs Java 21. -->
+    <!-- Only with -Pquarkus4, because it downloads a second release of Quarkus. -->
     <profile>
       <id>quarkus4</id>
       <modules>

@@ -41,7 +41,7 @@
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
-          <release>11</release>
+          <release>25</release>
         </configuration>
       </plugin>
       <plugin>

@@ -26,11 +26,6 @@ its path, or omit the embedded artifacts with -DskipEmbedded. See docs/developer
 
   <!-- Compiles FetchSources, which pom.xml then runs to fill the directory "libraries". -->
   <target name="prepare" depends="zig">
-    <fail message="The build needs a JDK 11 or newer, but Maven runs on ${java.home}. Set JAVA_HOME to such a JDK.">
-      <condition>
-        <not><and><javaversion atleast="11"/><available classname="com.sun.tools.javac.Main"/></and></not>
-      </condition>
-    </fail>
     <delete dir="${libraries}"/>
     <mkdir dir="${out}/build-classes"/>
     <javac srcdir="${basedir}/src/build/java" destdir="${out}/build-classes" release="11" encoding="UTF-8"
@@ -65,7 +60,7 @@ its path, or omit the embedded artifacts with -DskipEmbedded. See docs/developer
   <presetdef name="cc">
     <apply executable="${zig}" dir="${root}" failonerror="true">
       <arg line="cc -target wasm32-wasi -mcpu=mvp+bulk_memory+mutable_globals+nontrapping_fptoint+sign_ext"/>
-      <arg line="-std=c11 -Os -g0 -fno-strict-aliasing -D_GNU_SOURCE= -DNDEBUG -D_WASI_EMULATED_GETPID"/>
+      <arg line="-std=c23 -Os -g0 -fno-strict-aliasing -D_GNU_SOURCE= -DNDEBUG -D_WASI_EMULATED_GETPID"/>
       <arg line="-D_WASI_EMULATED_MMAN -D_WASI_EMULATED_PROCESS_CLOCKS -D_WASI_EMULATED_SIGNAL"/>
       <arg line="-I. -Isrc -Iinclude -Isrc/portable/include"/>
       <arg value="-ffile-prefix-map=${root}="/>
@@ -81,7 +76,7 @@ its path, or omit the embedded artifacts with -DskipEmbedded. See docs/developer
   <target name="compile" depends="libraries">
     <mkdir dir="${out}/objects"/>
     <cc dest="${out}/objects" force="true">
-      <arg line="-w -c"/><srcfile/><arg value="-o"/><targetfile/>
+      <arg line="-std=c11 -w -c"/><srcfile/><arg value="-o"/><targetfile/>
       <fileset dir="${libraries}/RAFT/src" includes="*.c"/>
       <fileset dir="${libraries}/LZ4/lib" includes="lz4.c"/>
       <fileset dir="${root}/src/portable" includes="lmdb.c"/>

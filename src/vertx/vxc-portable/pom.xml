@@ -97,7 +97,7 @@
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
-        <version>3.5.0</version>
+        <version>3.8.1</version>
         <executions>
           <execution>
             <id>sources</id>
@@ -128,7 +128,7 @@
           <dependency>
             <groupId>org.apache.ant</groupId>
             <artifactId>ant</artifactId>
-            <version>1.10.12</version> <!-- that of maven-antrun-plugin -->
+            <version>1.10.18</version> <!-- that of maven-antrun-plugin -->
           </dependency>
         </dependencies>
       </plugin>

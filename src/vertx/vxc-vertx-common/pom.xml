@@ -54,7 +54,7 @@
     <dependency>
       <groupId>org.jetbrains.kotlin</groupId>
       <artifactId>kotlin-stdlib</artifactId>
-      <version>2.2.21</version>
+      <version>2.5.0</version>
       <scope>test</scope>
     </dependency>
   </dependencies>

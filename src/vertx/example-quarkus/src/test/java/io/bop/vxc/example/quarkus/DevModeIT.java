@@ -63,8 +63,7 @@ class DevModeIT {
     }
 
     private void start(String endpoint) throws IOException {
-        Path mvn = Path.of(System.getProperty("example.jar")).getParent().resolveSibling("maven/bin/mvn");
-        ProcessBuilder builder = new ProcessBuilder(mvn.toString(), "-B", "-ntp", "quarkus:dev", "-Ddebug=false",
+        ProcessBuilder builder = new ProcessBuilder("mvn", "-B", "-ntp", "quarkus:dev", "-Ddebug=false",
                 "-Dquarkus.analytics.disabled=true", "-Dquarkus.devservices.enabled=false",
                 "-Dquarkus.console.basic=true", "-Dvxc.endpoints=" + endpoint, "-Dvxc.timeoutMs=" + Wait.HANG_MS,
                 "-Dvxc.sessionTimeoutMs=" + Wait.NEVER_MS);

@@ -95,7 +95,6 @@ public abstract class WatchLifetime extends Scenario {
         of(watches.remove(0).close());
     }
 
-    /** Virtual threads need Java 21: see the part "java25" in tests/java/parts.txt. */
     @Test
     void aMapWatchKeepsItsOrderAndThreadingModel() {
         start(new VertxOptions());
