@@ -11,20 +11,19 @@ permissions:
 
 jobs:
   linux:
-    strategy:
-      fail-fast: false
-      matrix:
-        # The oldest supported Ubuntu runs in a container, because it outlives its runner image.
-        # An empty name selects the runner itself.
-        container: ['ubuntu:22.04', '']
     runs-on: ubuntu-24.04
-    container:
-      image: ${{ matrix.container }}
-      # The tests need an init that reaps orphans, and io_uring, which Docker's default filter denies.
-      options: --init --security-opt seccomp=unconfined
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@v5
+      - uses: actions/setup-java@v5
+        with: {distribution: temurin, java-version: 25}
+      - uses: actions/setup-python@v6
+        with: {python-version-file: .python-version}
+      - run: pip install 'cmake==4.4.*'
+      - name: Install Maven
+        run: |
+          mvn -B dependency:unpack -Dartifact=org.apache.maven:apache-maven:3.10.3:tar.gz:bin -DoutputDirectory=build
+          echo "$GITHUB_WORKSPACE/build/apache-maven-3.10.3/bin" >>"$GITHUB_PATH"
       - run: ./tools/up
       - run: ./tools/test
       - run: ./tools/up vertx
@@ -42,9 +41,13 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-java@v5
-        with: {distribution: temurin, java-version: 17}
+        with: {distribution: temurin, java-version: 25}
       - uses: actions/setup-python@v6
-        with: {python-version: '3.13'}
+        with: {python-version-file: .python-version}
+      - name: Install Maven
+        run: |
+          mvn -B dependency:unpack -Dartifact=org.apache.maven:apache-maven:3.10.3:tar.gz:bin -DoutputDirectory=build
+          echo "$GITHUB_WORKSPACE/build/apache-maven-3.10.3/bin" >>"$GITHUB_PATH"
       - name: Install zig
         run: pip install --target build/zig "$(sed -n 's/^zig=//p' tools/lib/packages.sh)"
       - run: mvn -B -f src/vertx install -DskipTests -DskipQuarkus

@@ -13,7 +13,7 @@ from programs import BenchError
 MODULE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "peers/etcd")
 PACKAGES = {"etcd": "go.etcd.io/etcd/server/v3", "etcdctl": "go.etcd.io/etcd/etcdctl/v3",
             "etcdutl": "go.etcd.io/etcd/etcdutl/v3"}
-NEEDS = "the build needs Go 1.21 or newer and a module proxy (go env GOPROXY)"
+NEEDS = "the build needs Go 1.27 or newer and a module proxy (go env GOPROXY)"
 BUILD_SECONDS = 1800
 
 

@@ -26,7 +26,7 @@ def check(ctx: Any, names: list[str]) -> None:
         if name in names and os.geteuid() != 0:
             raise BenchError("the section %s needs network namespaces or cgroups: run it as root" % name)
     if {"vertx", "traffic", "web_sessions", "growth", "portable"} & set(names) and shutil.which("mvn") is None:
-        raise BenchError("mvn is not installed: install the package group bench in tools/lib/packages.sh")
+        raise BenchError("mvn is not installed: install Maven 3.10 and a JDK 25")
     for tool in ("mdb_copy", "mdb_dump", "lz4") if "backup" in names else ():
         if shutil.which(tool) is None:
             raise BenchError("%s is not installed: install the package group bench in tools/lib/packages.sh" % tool)

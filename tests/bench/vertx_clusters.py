@@ -37,7 +37,7 @@ def build(managers):
 
 def build_modules(modules: list[str]) -> None:
     if shutil.which("mvn") is None:
-        raise BenchError("mvn is not installed: install the package group bench in tools/lib/packages.sh")
+        raise BenchError("mvn is not installed: install Maven 3.10 and a JDK 25")
     output_of(["mvn", "-B", "-q", "-f", JAVA_SOURCES, "-P", "bench", "-am", "-pl", ",".join(sorted(set(modules))),
                "-DskipTests", "package"])
 

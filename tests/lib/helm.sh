@@ -39,6 +39,6 @@ install_helm() {
     elif command -v micromamba >/dev/null; then
         install_once helm from_conda_forge kubernetes-helm=4.2.0
     else
-        install_once helm from_go_module helm.sh/helm/v3/cmd/helm@v3.12.3 # builds with Debian 12's Go
+        install_once helm from_go_module helm.sh/helm/v3/cmd/helm@v3.22.2
     fi
 }

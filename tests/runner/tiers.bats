@@ -10,10 +10,10 @@ setup() {
     cp -r "$top"/{.ci,CMakePresets.json} .
     cp -r "$top"/tools/{lib,test} tools
     cp -r "$top/tests/runner" tests
-    printf '%s() { :; }\n' install_packages install_linters install_zig >>tools/lib/packages.sh
+    printf '%s() { :; }\n' install_packages install_linters install_zig require_tools >>tools/lib/packages.sh
     echo 'id() { echo "${CASE_UID:-0}"; }' >>tools/lib/common.sh
     cat >CMakeLists.txt <<'END'
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 4.4)
 project(example NONE)
 enable_testing()
 include(tests/runner/register.cmake)

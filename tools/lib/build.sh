@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Building a preset of CMakePresets.json into build/<preset>. Needs tools/lib/common.sh.
+# Building a preset of CMakePresets.json into build/<preset>. Needs tools/lib/common.sh and platforms.sh.
 
 : "${root:?the top of the checkout}"
 build_jobs=$(nproc 2>/dev/null || echo 2)
@@ -29,9 +29,7 @@ build() {
 configure() {
     configure_preset=$1
     shift
-    # An older CMake would only report that it cannot read the presets.
-    cmake --version 2>/dev/null | awk -F '[ .]' 'NR == 1 { ok = $3 > 3 || $3 == 3 && $4 >= 22 } END { exit !ok }' ||
-        die 2 "the build needs CMake 3.22 or newer in PATH"
+    require_tools cmake # an older one would only report that it cannot read the presets
     launcher=''
     command -v ccache >/dev/null && launcher=-DCMAKE_C_COMPILER_LAUNCHER=ccache
     # shellcheck disable=SC2086 # an option or nothing

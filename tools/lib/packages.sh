@@ -2,13 +2,15 @@
 # The packages that the project needs, in groups, and their installation on Debian, Ubuntu and their derivatives.
 # platforms.sh covers other systems. Nothing is downloaded when all packages are installed, and apt's
 # configuration is never changed. Needs tools/lib/common.sh.
+#
+# Debian's CMake, Python, JDK, Maven, Go and Node.js are too old: see require_tools in platforms.sh.
 
 # shellcheck source=platforms.sh
 . "${root:?the top of the checkout}/tools/lib/platforms.sh"
 
 # The C programs and the tools that read their data. CMake obtains libraft, and LMDB if the packaged one is too old
 # (tools/packaging/dependency.cmake).
-packages_build='gcc libc6-dev cmake ninja-build ca-certificates
+packages_build='gcc libc6-dev ninja-build ca-certificates
     liblmdb-dev lmdb-utils libuv1-dev zlib1g-dev liblz4-dev libssl-dev liburing-dev libdeflate-dev
     libxxhash-dev libjansson-dev uthash-dev libevent-dev libedit-dev'
 # On Ubuntu 22.04, pkgconf conflicts with pkg-config, which works as well.
@@ -27,25 +29,23 @@ packages_debian='debhelper'
 packages_image='umoci skopeo jq'
 
 # The Java modules.
-packages_java='maven default-jdk-headless procps python3-venv'
+packages_java='procps python3-venv'
 # The compiler of the portable node, from its makers' Python package: Debian has none.
-zig=ziglang==0.14.1
+zig=ziglang==0.17.1
 
 # The test tiers. Each also gets the groups build and default.
 packages_default='libcmocka-dev bats jq python3 openssl'
-packages_lint="clang clang-format clang-tidy shellcheck python3-venv golang-go $packages_java"
+packages_lint="clang clang-format clang-tidy shellcheck python3-venv $packages_java"
 packages_sanitizers=''
-packages_extended='golang-go curl strace less shellcheck zsh fish'
-packages_system="golang-go curl rclone procps iproute2 mount e2fsprogs btrfs-progs xfsprogs strace $packages_java"
-packages_compatibility="git abigail-tools golang-go iproute2 mount $packages_java"
+packages_extended='curl strace less shellcheck zsh fish'
+packages_system="curl rclone procps iproute2 mount e2fsprogs btrfs-progs xfsprogs strace $packages_java"
+packages_compatibility="git abigail-tools iproute2 mount $packages_java"
 packages_installation="g++ make mandoc systemd $packages_image"
 # Releases before 0.3.0 link libraries that the current source does not.
 packages_full="$packages_extended $packages_system $packages_compatibility $packages_installation
     haproxy openssh-client dropbear-bin libinih-dev libsmartcols-dev libmicrohttpd-dev libgnutls28-dev"
 packages_packaging="git prometheus chromium $packages_debian lintian mmdebstrap podman runsc systemd-container
     python3-yaml qemu-user-static wine64 $packages_extended $packages_system $packages_installation $packages_static"
-# Third-party Node.js packages include npm and conflict with Debian's.
-command -v npm >/dev/null || packages_packaging="$packages_packaging nodejs npm"
 packages_soak="clang clang-tidy libclang-rt-dev e2fsprogs spin $packages_compatibility"
 packages_search=$packages_soak
 packages_limits="$packages_full $packages_packaging"
@@ -57,7 +57,7 @@ linters='ruff==0.17.8 mypy==2.5.0'
 packages_coverage='gcovr'
 
 # The peers and tools of tests/bench/run. It builds etcd and obtains Valkey itself, because Debian's are too old.
-packages_bench="golang-go lmdb-utils lz4 zookeeper default-jre-headless
+packages_bench="lmdb-utils lz4 zookeeper
     libzookeeper-mt-dev libnghttp2-dev linux-perf iproute2 mount e2fsprogs util-linux python3 $packages_java"
 
 # install_packages GROUP…: installs the missing packages of the groups. On a system without apt, it names them and

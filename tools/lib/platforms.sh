@@ -33,7 +33,7 @@ default program:cmp               diffutils           diffutils   diffutils
 default program:find              findutils           findutils   findutils
 default program:flock             util-linux          util-linux  util-linux
 java    program:mvn               maven               maven       maven
-java    jdk:11                    java-devel          jdk-openjdk java-devel
+java    jdk:25                    java-devel          jdk-openjdk java-devel
 java    program:python3           python3             python      python3
 java    program:pgrep             procps-ng           procps-ng   procps'
 
@@ -82,6 +82,23 @@ require_supported_platform() {
     fi
 }
 
+# require_tools PROGRAM…: exits with status 2 if one is missing or too old. The scripts install none of them.
+require_tools() {
+    for tool; do
+        case $tool in
+        cmake) tool_name=CMake minimum=4.4 ;;
+        go) tool_name=Go minimum=1.27 ;;
+        mvn) tool_name=Maven minimum=3.10 ;;
+        node) tool_name=Node.js minimum=26 ;;
+        python3) tool_name=Python minimum=3.15 ;;
+        esac
+        found=$({ "$tool" --version || "$tool" version; } 2>/dev/null | grep -oE '[0-9]+[.][0-9]+' | sed -n 1p)
+        printf '%s\n' "$minimum" "$found" | sort -C -V ||
+            die 2 "$tool_name $minimum or newer is needed as $tool in PATH, found ${found:-none}:" \
+                'see "Requirements" in docs/operators/build.md'
+    done
+}
+
 # has_dependency KIND:NAME
 has_dependency() {
     case $1 in
@@ -103,7 +120,7 @@ missing_dependencies() {
         if [ "$row_group" != "$2" ] || has_dependency "$probe"; then continue; fi
         case $1 in
         fedora) echo "$fedora" ;;
-        rhel) echo "$fedora" | sed 's/^java-devel/java-21-openjdk-devel maven-openjdk21/' ;; # not Java 8
+        rhel) echo "$fedora" | sed 's/^java-devel/java-25-openjdk-devel maven-openjdk25/' ;; # not Java 8
         arch) echo "$arch" ;;
         suse) echo "$suse" ;;
         *) echo "$probe" | sed 's/^jdk:/JDK>=/; s/.*://' ;;

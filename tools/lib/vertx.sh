@@ -17,11 +17,10 @@ prepare_java() {
     x86_64 | aarch64) ;;
     *) die 2 "the artifacts have no native node for $(uname -m): build the portable one (docs/developers/portable.md)" ;;
     esac
-    for program in mvn pgrep; do
-        command -v $program >/dev/null || die 2 "$program is not in PATH: run this command without --no-install"
-    done
+    command -v pgrep >/dev/null || die 2 "pgrep is not in PATH: run this command without --no-install"
     [ -z "${JAVA_HOME:-}" ] || [ -x "$JAVA_HOME/bin/java" ] || die 2 "JAVA_HOME is $JAVA_HOME, which has no bin/java"
-    has_dependency jdk:11 || die 2 "java and javac must be those of a JDK 11 or newer: set JAVA_HOME to one"
+    has_dependency jdk:25 || die 2 "java and javac must be those of a JDK 25 or newer: set JAVA_HOME to one"
+    require_tools mvn
     [ -n "$no_install${ZIG:-}" ] || install_zig || die 2 "cannot install zig: install it and set ZIG to its path"
     step "checking Maven and zig, and downloading the third-party sources"
     mkdir -p "$logs"

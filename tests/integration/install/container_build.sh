@@ -1,6 +1,6 @@
 #!/bin/bash
-# Podman builds the release artifacts with tools/packaging/Dockerfile. The base image comes from the Debian mirror, so
-# no registry is needed. Needs root, and PyPI and Maven downloads.
+# Podman builds the release artifacts with tools/packaging/Dockerfile. The base image comes from the Debian mirror, and
+# the Maven image from this machine's JDK and Maven, so no registry is needed. Needs root, and PyPI and Maven downloads.
 [ -n "${VXC_PRIVATE_MOUNTS:-}" ] || VXC_PRIVATE_MOUNTS=yes exec unshare --mount "$0" "$@"
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"
@@ -24,7 +24,19 @@ create_base() {
         engine import --change 'ENV PIP_CERT=/etc/ssl/certs/ca-certificates.crt' "$work/base.tar" debian:12
 }
 
+# It has the two directories of the official image that the build copies.
+create_maven() {
+    mvn -B --version >"$work/versions" &&
+        mkdir -p "$work"/maven/{opt/java,usr/share} &&
+        cp -rL "$(sed -n 's/^Java version: .* runtime: //p' "$work/versions")" "$work/maven/opt/java/openjdk" &&
+        cp -rL "$(sed -n 's/^Maven home: //p' "$work/versions")" "$work/maven/usr/share/maven" &&
+        : >"$work/maven/opt/java/openjdk/lib/security/cacerts" &&
+        tar -C "$work/maven" -cf "$work/maven.tar" . &&
+        engine import "$work/maven.tar" "$(sed -n 's/^ARG MAVEN=//p' "$repository/tools/packaging/Dockerfile")"
+}
+
 check 'the base image is created' create_base
+check 'and the Maven image' create_maven
 copy_checkout "$work/checkout"
 cd "$work/checkout" || exit
 chmod -R a+x . # as a Windows host presents the files

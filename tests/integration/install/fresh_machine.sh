@@ -1,6 +1,6 @@
 #!/bin/bash
-# fresh_machine.sh SUITE root|sudo: the README's two commands pass in a minimal Debian chroot, from a
-# source tree without git history, as root or as a user with sudo. Needs root and a Debian mirror.
+# fresh_machine.sh SUITE root|sudo: the README's two commands pass in a minimal Debian chroot with CMake and Python,
+# from a source tree without git history, as root or as a user with sudo. Needs root, micromamba and a Debian mirror.
 # shellcheck source=../../lib/node.sh
 . "$(dirname "$0")/../../lib/node.sh"
 # shellcheck source=../../lib/sources.sh
@@ -31,6 +31,9 @@ passes() {
 unshare --mount mmdebstrap --variant=minbase --dpkgopt=force-unsafe-io "${extra[@]}" "$suite" "$system" \
     >"$work/output" 2>&1 || give_up "Debian $suite is installed" "$(tail -n 30 "$work/output")"
 echo "127.0.0.1 localhost $HOSTNAME" >"$system/etc/hosts"
+micromamba create -y -q -p "$system/opt/tools" --relocate-prefix /opt/tools -c conda-forge cmake=4.4 python=3.15 \
+    >"$work/output" 2>&1 || give_up 'conda-forge provides CMake and Python' "$(tail -n 30 "$work/output")"
+ln -s /opt/tools/bin/{cmake,ctest,python3} "$system/usr/local/bin"
 copy_checkout "$system/srv"
 if [ "$user" != root ]; then
     chroot "$system" useradd --create-home "$user"

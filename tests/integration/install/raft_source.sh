@@ -165,8 +165,14 @@ CC='cc -g' exits_with 'CC may have options' 1 'cmake --preset release' up
 JAVA_HOME=/nonexistent exits_with 'a wrong JAVA_HOME is named' 2 'JAVA_HOME is /nonexistent' "$checkout/tools/up" vertx
 mkdir -p "$work/java8/bin"
 ln -s /bin/false "$work/java8/bin/java"
-JAVA_HOME=$work/java8 exits_with 'an old JDK is refused' 2 'JDK 11 or newer' "$checkout/tools/up" vertx --no-install
+JAVA_HOME=$work/java8 exits_with 'an old JDK is refused' 2 'JDK 25 or newer' "$checkout/tools/up" vertx --no-install
 equal 'before anything else' 1 "$(wc -l <"$work/output")"
+mkdir "$work/outdated"
+printf '#!/bin/sh\necho cmake version 3.25.1\n' >"$work/outdated/cmake"
+printf '#!/bin/sh\necho Python 3.9.2\n' >"$work/outdated/python3"
+chmod +x "$work"/outdated/*
+PATH=$work/outdated:$PATH exits_with 'an old CMake is refused' 2 'CMake 4.4 or newer' up
+PATH=$work/outdated:$PATH exits_with 'so is an old Python' 2 'Python 3.15 or newer' "$checkout/tools/test"
 sed -i 's/^Version:.*/Version: 1.41.0/' "$work/modules/libuv.pc"
 PKG_CONFIG_LIBDIR=$work/modules exits_with 'CMake refuses old libraries' 1 'missing or too old' \
     cmake -S "$repository" -B "$work/old"

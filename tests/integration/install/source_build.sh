@@ -3,7 +3,7 @@
 # own compiler, headers, libraries and tools, no Debian mirror, and regenerated source archives behind a proxy. PATH
 # has only the programs of a minimal system and of the packages that tools/up names.
 #
-#   oldest   Ubuntu 22.04's identity; of each part, at most the older version of Ubuntu 22.04 and RHEL 9
+#   oldest   Ubuntu 22.04's identity; GCC 12; of each library, at most the older version of Ubuntu 22.04 and RHEL 9
 #   newest   Fedora's identity; current versions
 #
 # The kernel, the shell and the C library at run time are this machine's. Needs root, x86-64, tests/java/build,
@@ -57,29 +57,28 @@ add_debian_11_packages() {
 
 case ${1:-} in
 oldest)
-    identity=$'ID=ubuntu\nID_LIKE=debian\nVERSION_CODENAME=jammy' gcc=11
-    flags='-Werror -Wno-error=stringop-overflow' # it mistakes the size of array arguments
+    identity=$'ID=ubuntu\nID_LIKE=debian\nVERSION_CODENAME=jammy' gcc=12
     conda libraries --no-deps libuv=1.42.0 libdeflate=1.9 xxhash=0.8.0 lz4-c=1.9.3 zlib=1.2.11 libzlib=1.2.11 \
         openssl=3.0.0 libedit=3.1.20191231 ncurses=6.2 lmdb=0.9.24
     conda libevent --no-deps libevent=2.1.12 # its package asks for a later OpenSSL
     cp -a "$home"/libevent/{include,lib} "$prefix"
-    conda tools cmake=3.22 ninja=1.10 python=3.9 jq=1.6
-    conda java openjdk=11 maven=3.6.3
+    conda tools cmake=4.4 ninja=1.10 python=3.15 jq=1.6
     add_debian_11_packages
     ln -s /usr/bin/dpkg-query "$home/bin"
     ;;
 newest)
-    identity=ID=fedora gcc=16 flags=''
+    identity=ID=fedora gcc=16
     conda libraries libuv libdeflate xxhash lz4-c zlib openssl=3.5 libevent libedit liburing jansson cmocka lmdb=0.9
-    conda tools cmake=4 ninja python=3.14 jq=1.8 bats-core
-    conda java openjdk=25 maven=3.9
+    conda tools cmake ninja python=3.15 jq=1.8 bats-core
     cp /usr/include/uthash.h "$prefix/include"
     ln -s "$home/tools/bin/bats" "$home/bin"
     ;;
 *) give_up 'the argument is oldest or newest' ;;
 esac
+conda java openjdk=25
+cp -rL "$(mvn -B --version | sed -n 's/^Maven home: //p')" "$home/maven"
 conda compiler "gcc=$gcc" binutils sysroot_linux-64=2.34 kernel-headers_linux-64=5.14
-ln -s "$home"/tools/bin/{cmake,ctest,ninja,python3,jq} "$home/java/bin/mvn" "$prefix"/bin/{openssl,mdb_*} \
+ln -s "$home"/tools/bin/{cmake,ctest,ninja,python3,jq} "$home/maven/bin/mvn" "$prefix"/bin/{openssl,mdb_*} \
     /usr/bin/{sh,awk,pkg-config,ldd,getconf,getent,iconv} "$home/bin"
 dpkg-query --listfiles bash coreutils grep sed tar gzip diffutils findutils util-linux procps | grep '/bin/.' |
     xargs ln -sf -t "$home/bin"
@@ -95,7 +94,7 @@ echo "$identity" >"$work/os-release"
 as_user() {
     setpriv --reuid nobody --regid nogroup --clear-groups env --ignore-environment --chdir="$checkout" \
         HOME="$home" PATH="$home/compiler/bin:$home/bin" JAVA_HOME="$home/java/lib/jvm" \
-        CFLAGS="$flags -isystem $prefix/include" LDFLAGS="-Wl,-rpath,$prefix/lib" \
+        CFLAGS="-isystem $prefix/include" LDFLAGS="-Wl,-rpath,$prefix/lib" \
         PKG_CONFIG_LIBDIR="$prefix/lib/pkgconfig" https_proxy="$proxy" SSL_CERT_FILE="$home/ca.pem" \
         MAVEN_OPTS="-Duser.home=$home -Djavax.net.ssl.trustStore=$home/cacerts -Djavax.net.ssl.trustStorePassword=changeit" \
         "$@"

@@ -17,7 +17,7 @@ folder=$(cd "$(dirname "$0")/page" && pwd)
 CHROMIUM=${CHROMIUM:-$(command -v chromium || command -v chromium-browser || command -v google-chrome)} ||
     give_up 'there is a browser' "install Debian's package chromium, or name one in CHROMIUM"
 command -v node npm >"$work/programs" ||
-    give_up 'there are Node.js and npm' "install Debian's packages nodejs and npm"
+    give_up 'there are Node.js and npm' "install Node.js 26 or newer"
 modules=$VXC_BIN/page-modules
 mkdir -p "$modules"
 if ! cmp -s "$folder/package-lock.json" "$modules/installed"; then

@@ -1,7 +1,7 @@
 // etcd, etcdctl and etcdutl in the release that tests/bench measures; etcd_programs.py builds them.
 module vertx-cluster/tests/bench/peers/etcd
 
-go 1.26.0
+go 1.27
 
 tool (
 	go.etcd.io/etcd/etcdctl/v3
