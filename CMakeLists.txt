@@ -52,7 +52,7 @@ if(PROJECT_IS_TOP_LEVEL)
     # errors only in the builds that the tests use, with GCC 16 and the compilers of Debian 12 and 13.
     if((CMAKE_BUILD_TYPE STREQUAL "Release" OR VXC_SANITIZE)
             AND "${CMAKE_C_COMPILER_ID} ${CMAKE_C_COMPILER_VERSION}" MATCHES "^(GNU (12|14|16)|Clang (14|19))[.]")
-        add_compile_options(-Werror)
+        add_compile_options(-Werror -Wno-error=deprecated-declarations) # deprecations depend on the libraries
     endif()
 elseif(NOT VXC_TOOLS AND NOT VXC_INSTALL)
     set_property(DIRECTORY PROPERTY EXCLUDE_FROM_ALL ON)
