@@ -47,7 +47,7 @@
     <japicmp.version>0.26.2</japicmp.version>
     <junit4.version>4.13.2</junit4.version>
     <vertx4.version>4.5.38</vertx4.version>
-    <vertx5.version>5.2.4</vertx5.version> <!-- the newest release that includes Vert.x Web and its auth providers -->
+    <vertx5.version>5.2.3</vertx5.version> <!-- the newest release that includes Vert.x Web and its auth providers -->
     <vertx5.core.version>5.2.5</vertx5.core.version> <!-- the newest core, which the embedded artifact bundles -->
     <!-- The same jars are tested with the oldest supported releases, and with the minor version in between. -->
     <vertx4.oldest.version>4.5.0</vertx4.oldest.version>
