@@ -146,6 +146,10 @@
 #define VXC_CLIENT_WINDOW_BYTES_MIN (64u * VXC_KIB)
 /* bytes in flight until a latency has been measured: one second of the slowest supported link */
 #define VXC_CLIENT_WINDOW_BYTES_FIRST (1u * VXC_MIB)
+/* A response widens the window to at most N times the bytes in flight when its request was sent,
+ * because a rate-limited link passes a short burst much faster than a lasting load. With 3,
+ * the limit never applies to round trips of VXC_CLIENT_WINDOW_QUEUE_MS or more. */
+#define VXC_CLIENT_WINDOW_BYTES_GROWTH 3u
 /* Reads that a client may have in flight before it knows the response sizes. A response raises the
  * limit to MIN plus GROWTH times the reads that were in flight ahead of its request, which allows
  * 4,096 in four round trips. */

@@ -155,13 +155,16 @@ static uint64_t target_latency_ms(uint64_t round_trip_ms)
 }
 
 /* The bytes that would complete within the target latency at the rate that this request has seen.
- * They are more than it had in flight if it was faster than the target. */
+ * They are more than it had in flight, by a limited factor, if it was faster than the target. */
 static uint64_t bytes_within_target_latency(const struct core_send_window *w,
                                             const struct pending_request *p, uint64_t latency_ms)
 {
     const uint64_t target_ms = vxc_min_u64(target_latency_ms(w->round_trip_ms), p->timeout_ms / 2);
+    const uint64_t bytes = p->window_bytes * target_ms / latency_ms;
 
-    return p->window_bytes * target_ms / latency_ms;
+    return VXC_PLANTED(window_growth_unlimited)
+               ? bytes
+               : vxc_min_u64(bytes, VXC_CLIENT_WINDOW_BYTES_GROWTH * p->window_bytes);
 }
 
 /* Follows an increase faster than a decrease, because an underestimate causes refusals. */

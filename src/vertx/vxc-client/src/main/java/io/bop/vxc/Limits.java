@@ -47,6 +47,8 @@ public final class Limits {
     public static final int WINDOW_BYTES_MIN = 64 << 10;
     /** Bytes in flight until a latency has been measured: one second of the slowest supported link. */
     public static final int WINDOW_BYTES_FIRST = 1 << 20;
+    /** The window grows to at most this multiple of a measured load, because a link may limit only lasting loads. */
+    public static final int WINDOW_BYTES_GROWTH = 3;
     /** Reads that may be in flight until their responses show how large they are. */
     public static final int WINDOW_READS_MIN = 16;
     /** Further reads that are allowed for each one that was in flight beside an answered read. */

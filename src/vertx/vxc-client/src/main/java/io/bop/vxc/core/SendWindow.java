@@ -199,7 +199,8 @@ final class SendWindow {
 
     /** Returns the bytes that would complete within the target latency at the rate that this request has seen. */
     private long bytesInTarget(Pending p, long tookMs) {
-        return p.windowBytes * Math.min(targetOf(roundTripMs), timeoutOf(p) / 2) / tookMs;
+        long bytes = p.windowBytes * Math.min(targetOf(roundTripMs), timeoutOf(p) / 2) / tookMs;
+        return Math.min(bytes, Limits.WINDOW_BYTES_GROWTH * p.windowBytes);
     }
 
     /** Follows an increase faster than a decrease, because an underestimate causes refusals. */
