@@ -12,7 +12,7 @@ import java.nio.file.StandardOpenOption;
 
 /**
  * A singleton verticle for several processes. It holds a file lock from its start to the end of its slow stop, so the
- * kernel detects an overlap, and appends "start TOKEN" or "overlap TOKEN" to a shared journal.
+ * kernel detects an overlap, and appends "start SESSION TOKEN" or "overlap SESSION TOKEN" to a shared journal.
  */
 final class GuardedSingleton extends AbstractVerticle {
     static final String JOURNAL = "journal";
@@ -23,10 +23,12 @@ final class GuardedSingleton extends AbstractVerticle {
     final Leadership leadership;
     volatile boolean running;
     private final Path directory;
+    private final long session; // 0 if it was already in doubt
     private FileChannel guard;
 
-    GuardedSingleton(Path directory, Leadership leadership) {
+    GuardedSingleton(Path directory, long session, Leadership leadership) {
         this.directory = directory;
+        this.session = session;
         this.leadership = leadership;
     }
 
@@ -34,7 +36,7 @@ final class GuardedSingleton extends AbstractVerticle {
     public void start() throws IOException {
         guard = FileChannel.open(directory.resolve("guard"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
         boolean alone = (latest == null || !latest.running) && guard.tryLock() != null;
-        String line = (alone ? "start " : "overlap ") + leadership.fencingToken() + "\n";
+        String line = (alone ? "start " : "overlap ") + session + " " + leadership.fencingToken() + "\n";
         Files.write(directory.resolve(JOURNAL), line.getBytes(StandardCharsets.UTF_8), StandardOpenOption.CREATE,
                 StandardOpenOption.APPEND);
         running = true;

@@ -100,8 +100,11 @@ final class NodeMain {
                 return String.valueOf(CutOff.Single.RUNNING.size());
             case "singleton":
                 Node.of(Generation.present().deploySingleton(node.vertx, "job",
-                        leadership -> new GuardedSingleton(Paths.get(words[1]), leadership), new DeploymentOptions()));
+                        leadership -> new GuardedSingleton(Paths.get(words[1]),
+                                node.manager.node().lockSession(), leadership), new DeploymentOptions()));
                 return "done";
+            case "singleton-runs": // unlike "leadership", this does not make the client check its lease
+                return String.valueOf(GuardedSingleton.latest.running);
             case "leadership":
                 return describe(GuardedSingleton.latest);
             case "workload":

@@ -3,6 +3,8 @@ package io.bop.vxc.vertx.scenarios;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bop.vxc.VxcClient;
+import io.bop.vxc.testing.Measure;
 import io.bop.vxc.testing.Settings;
 import io.bop.vxc.testing.Vxcd;
 import io.bop.vxc.testing.Wait;
@@ -19,6 +21,9 @@ import org.junit.jupiter.api.Test;
 /**
  * A singleton verticle in several JVMs, under real faults. {@code VXC_TEST_SEED} fixes the choices but not the timing,
  * and {@code VXC_JAVA_SINGLETON_FAULTS} sets their number.
+ *
+ * <p>A partitioned leader has one second to stop before its session expires, which a busy machine can exceed. So an
+ * overlap fails the test only if the former leader's session is alive. The limits tier permits none.
  */
 public abstract class SingletonFaults extends Scenario {
     private static final int APPLICATIONS = 3;
@@ -28,6 +33,7 @@ public abstract class SingletonFaults extends Scenario {
     private final List<Instance> instances = new ArrayList<>();
     private Vxcd[] servers;
     private int launches;
+    private int checkedLines;
 
     private final class Instance {
         final Links links = closing(new Links(servers));
@@ -62,7 +68,7 @@ public abstract class SingletonFaults extends Scenario {
     }
 
     @Test
-    void aSingletonNeverRunsTwice() {
+    void aSingletonOverlapsOnlyAfterItsSessionHasExpired() {
         start(APPLICATIONS);
         List<Runnable> faults = Arrays.asList(this::partitionUntilTakeover, this::partitionBriefly, this::killLeader,
                 this::failOver, this::failOverInPartition);
@@ -72,15 +78,41 @@ public abstract class SingletonFaults extends Scenario {
                 Collections.shuffle(faults, random);
             }
             faults.get(i % faults.size()).run();
+            checkedJournal(); // before a later fault ends the former leader's session
         }
         awaitLeader(instances);
-        List<String> journal = journal();
-        print("%d faults, %d leaderships", count, journal.size());
+        List<String> journal = checkedJournal();
+        long overlaps = journal.stream().filter(line -> line.startsWith("overlap ")).count();
+        print("%d faults, %d leaderships, %d overlaps", count, journal.size(), overlaps);
+        Measure.report("overlaps", overlaps);
         assertTrue(journal.size() > count / faults.size() * 2, journal::toString);
         long previous = 0;
         for (String line : journal) {
-            assertTrue(line.startsWith("start ") && number(line) > previous, () -> line + " in " + journal);
+            assertTrue(number(line) > previous, () -> line + " in " + journal);
             previous = number(line);
+        }
+    }
+
+    /** Returns the journal, and asserts that each new overlap is with a leader whose session has expired. */
+    private List<String> checkedJournal() {
+        List<String> journal = journal();
+        long guardSession = 0; // of the latest leader that got the file lock
+        for (int i = 0; i < journal.size(); i++) {
+            String[] words = journal.get(i).split(" ");
+            if (words[0].equals("start")) {
+                guardSession = Long.parseLong(words[1]);
+            } else if (i >= checkedLines) {
+                assertExpired(guardSession, journal.get(i) + " in " + journal);
+            }
+        }
+        checkedLines = journal.size();
+        return journal;
+    }
+
+    private void assertExpired(long session, String overlap) {
+        try (VxcClient operator = client(Vxcd.endpoints(servers))) {
+            assertTrue(Wait.of(operator.cluster().sessions()).stream().noneMatch(each -> each.session() == session),
+                    () -> "session " + session + " is alive despite " + overlap);
         }
     }
 
@@ -106,6 +138,7 @@ public abstract class SingletonFaults extends Scenario {
         Instance leader = awaitLeader(instances);
         leader.links.partition(random.nextBoolean());
         awaitLeader(without(leader));
+        Wait.until("the partitioned leader stops", () -> leader.process.ask("singleton-runs").equals("false"));
         leader.links.heal();
     }
 
@@ -149,7 +182,8 @@ public abstract class SingletonFaults extends Scenario {
         Instance successor = awaitLeader(without(paused));
         long next = number(successor.process.ask("leadership"));
         assertTrue(next > token, next + " after " + token);
-        Wait.until("the overlap is detected", () -> journal().contains("overlap " + next));
+        Wait.until("the overlap is detected",
+                () -> checkedJournal().stream().anyMatch(line -> line.matches("overlap [1-9][0-9]* " + next)));
 
         paused.process.tell("leadership"); // the first thing that it does on waking
         paused.process.goOn();
