@@ -16,8 +16,8 @@ enum {
     /* Deleted data can take this long after its commit to become free space: the state is compacted
      * after an idle second, and a follower's report of a full disk has to expire. */
     RECLAIM_MS = 2 * VXC_PEER_LACK_MS,
-    /* After an unsuccessful wait for freed space, writes are rejected for this long. Otherwise a
-     * steady stream of other commits could delay them forever. */
+    /* After an unsuccessful wait for freed space, writes are rejected for this long, or until the
+     * state shrinks again. Otherwise a steady stream of commits could delay them forever. */
     RECLAIM_PAUSE_MS = 100,
 };
 

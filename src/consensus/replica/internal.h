@@ -208,7 +208,9 @@ struct vxc_replica_space {
     bool tight;            /* space is so low that no log is kept below the base */
     bool trims_early;      /* commit and sync now, so that a short log can drop a segment */
     bool shrinking;        /* many absent rows are being deleted, or the file is being compacted */
-    uint64_t live_peak;    /* largest size of the state since shrunk_ms, in bytes */
+    bool is_pinned;        /* a reader in another process keeps deletes from freeing pages */
+    uint64_t live_peak;    /* largest size of the live pages since they last shrank, in bytes */
+    uint64_t data_peak;    /* the same for the applied keys and values */
     uint64_t shrunk_ms;    /* when the state last shrank noticeably; 0 = never */
     uint64_t refused_size; /* size of the last refused write; 0 once it would fit */
     uint64_t refused_ms;   /* when that write was refused */
@@ -739,6 +741,9 @@ static inline bool vxc_replica_has_write_waiting_for(const struct vxc_replica *r
 bool vxc_replica_must_free_snapshot_space(const struct vxc_replica *replica);
 /* Measures the disk space and acts on it. Returns ms until the next call. */
 uint64_t vxc_replica_watch_space(struct vxc_replica *replica, uint64_t now_ms);
+/* Records deletes that may soon become free space, here or on a follower, so that writes wait for
+ * them. Call it after applying entries. */
+void vxc_replica_track_state_shrinkage(struct vxc_replica *replica, uint64_t now_ms);
 /* Starts growing the log segments from their small initial size to fit the largest entry, and the
  * space reserved for deletes to its full size. */
 void vxc_replica_grow_storage(struct vxc_replica *replica);

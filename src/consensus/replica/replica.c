@@ -398,6 +398,7 @@ uint64_t vxc_replica_turn(struct vxc_replica *replica)
         vxc_replica_on_engine_timeout(replica, time_ms);
         wait_ms = advance_commit_and_apply(replica) ? 0 : wait_ms;
     }
+    vxc_replica_track_state_shrinkage(replica, time_ms);
     if (replica->leader != 0) {
         vxc_replica_on_primary_known(replica);
     }

@@ -13,6 +13,7 @@
 #include "consensus/replica/internal.h"
 
 #include "base/minmax.h"
+#include "base/planted.h"
 
 enum {
     MEASURE_MS = 50, /* between measurements while nothing is committed */
@@ -83,24 +84,45 @@ static bool has_ample_space(const struct vxc_replica *replica)
     return vxc_space_check(&replica->space.disk, &backlog, VXC_ENTRY_SIZE_MAX) == VXC_SPACE_FITS;
 }
 
-/* Tracks deletes that may soon become free space, here or on a follower. */
-static void track_state_shrinkage(struct vxc_replica *replica, uint64_t now_ms)
+static bool has_reader_pinning_pages(const struct vxc_replica *replica)
 {
-    struct vxc_replica_space *s = &replica->space;
     struct vxc_store_stats store = {0};
 
-    if (!s->ample || replica->admission.quorum != VXC_SHORTAGE_NONE) {
+    if (!replica->space.ample || replica->admission.quorum != VXC_SHORTAGE_NONE) {
         vxc_store_stats(replica->options.store, &store);
     }
-    s->shrinking =
-        (s->disk.state.has_garbage || s->disk.state.compacting ||
-         vxc_fsm_rows_ready_to_reclaim(replica->options.fsm) > VXC_REAP_ROWS_PER_ENTRY) &&
-        store.pinned_by_pid == 0;
-    s->live_peak = vxc_max_u64(s->live_peak, s->disk.state.live);
-    if (s->disk.state.compacting ||
-        s->live_peak - s->disk.state.live >= VXC_DISK_HYSTERESIS_BYTES) {
-        s->live_peak = s->disk.state.live;
-        s->shrunk_ms = store.pinned_by_pid == 0 ? now_ms : 0;
+    return store.pinned_by_pid != 0;
+}
+
+/* Whether `bytes` is noticeably below `*peak`, the maximum since this last returned true. */
+static bool has_dropped_from_peak(uint64_t *peak, uint64_t bytes)
+{
+    const bool has_dropped = *peak >= bytes + VXC_DISK_HYSTERESIS_BYTES;
+
+    *peak = has_dropped ? bytes : vxc_max_u64(*peak, bytes);
+    return has_dropped;
+}
+
+/* A delete is acknowledged before it reaches the state file, so the applied data counts too. */
+void vxc_replica_track_state_shrinkage(struct vxc_replica *replica, uint64_t now_ms)
+{
+    struct vxc_replica_space *s = &replica->space;
+    const struct vxc_fsm *fsm = replica->options.fsm;
+    const bool was_shrinking = s->shrinking;
+    const bool file_shrank = has_dropped_from_peak(&s->live_peak, s->disk.state.live);
+    const bool data_shrank = has_dropped_from_peak(&s->data_peak, vxc_fsm_quota_used(fsm)) &&
+                             !VXC_PLANTED(space_applied_delete_unnoticed);
+    const bool has_shrunk = file_shrank || data_shrank || s->disk.state.compacting;
+
+    s->shrinking = (s->disk.state.has_garbage || s->disk.state.compacting ||
+                    vxc_fsm_rows_ready_to_reclaim(fsm) > VXC_REAP_ROWS_PER_ENTRY) &&
+                   !s->is_pinned;
+    if (has_shrunk) {
+        s->shrunk_ms = s->is_pinned ? 0 : now_ms;
+    }
+    if (((has_shrunk && !s->is_pinned) || (s->shrinking && !was_shrinking)) &&
+        !VXC_PLANTED(space_rejection_outlasts_delete)) {
+        replica->admission.reclaim.paused_until_ms = 0;
     }
 }
 
@@ -156,7 +178,8 @@ static void measure_disk_space(struct vxc_replica *replica, uint64_t now_ms)
         s->refused_size = vxc_min_u64(s->refused_size, ORDINARY_WRITE_BYTES);
     }
     s->refused_size = vxc_replica_disk_is_full(replica) ? s->refused_size : 0;
-    track_state_shrinkage(replica, now_ms);
+    s->is_pinned = has_reader_pinning_pages(replica);
+    vxc_replica_track_state_shrinkage(replica, now_ms);
 }
 
 const struct vxc_space *vxc_replica_disk_space_if_low(struct vxc_replica *replica,

@@ -202,6 +202,14 @@ static void check_emptied(struct space_run *space, uint64_t new_headroom)
     put_and_remove(space, VXC_VALUE_SIZE_MAX / 4);
 }
 
+/* The deletes and the write follow the rejection at once, without waiting for a commit. */
+static void write_after_deletes(struct space_run *space)
+{
+    remove_all(space, fill(space));
+    space->phase = "a write directly after deletes";
+    put_and_remove(space, OVERWRITE_SIZE);
+}
+
 /* On larger disks, the log since a backup grows until another program takes all free space. */
 static void yield_retained_log(struct space_run *space)
 {
@@ -293,6 +301,7 @@ void space_run(struct world *world)
     pipeline_await_recovery(world);
     pipeline_stop(world);
     check_emptied(&space, new_headroom);
+    write_after_deletes(&space);
     if (world->seed % 2 == 0) {
         yield_retained_log(&space);
     } else {

@@ -31,6 +31,8 @@ vxc_test(consensus replica/sites/switchover SOURCES cluster.c sites.c unwritable
 vxc_test(consensus replica/sites/failover SOURCES cluster.c sites.c unwritable.c world.c LINK vxc_consensus
     ${UNWRITABLE}
     -Wl,--wrap=vxc_log_append -Wl,--wrap=vxc_replica_store_vote)
+vxc_test(consensus replica/space SOURCES cluster.c world.c LINK vxc_consensus -Wl,--wrap=vxc_store_space
+    -Wl,--wrap=vxc_store_stats -Wl,--wrap=vxc_store_collect_finished_commit)
 vxc_test(consensus policy/space LINK vxc_consensus)
 vxc_test(consensus policy/stamp LINK vxc_consensus)
 vxc_test(consensus replica/time SOURCES cluster.c world.c LINK vxc_consensus -Wl,--wrap=vxc_log_space)
