@@ -15,7 +15,7 @@ target_include_directories(simulator PRIVATE ${PROJECT_SOURCE_DIR}/tests)
 target_link_libraries(simulator PUBLIC fsm_recipients vxc_node vxc_client vxc_consensus vxc_fsm vxc_wire vxc_snapshot
     vxc_base)
 target_link_options(simulator INTERFACE -Wl,--wrap=vxc_log_begin_compaction -Wl,--wrap=vxc_store_collect_finished_commit
-    -Wl,--wrap=vxc_fsm_create
+    -Wl,--wrap=vxc_fsm_create -Wl,--wrap=vxc_replica_next_entry_expiry_flags
     -Wl,--wrap=vxc_index_init -Wl,--wrap=vxc_session_check_sequence -Wl,--wrap=vxc_session_cache_reply)
 
 add_executable(vxc-sim)

@@ -267,10 +267,24 @@ static void on_received(void *data, const struct received_event *e)
     };
 }
 
+/* From format 7 on, a due value can expire even in an entry that holds expiry: by a write to its
+ * key, by an EXPIRE command, or because its map is not watched. It gets the entry's last position,
+ * so that a read within the entry may still see it. */
+static void expire_if_overdue(struct history *h, const struct vxc_command *target)
+{
+    if (vxc_fsm_format(h->fsm) >= VXC_FORMAT_MARKS &&
+        versions_expire_if_overdue(h->versions, h->applied, h->command_count, target)) {
+        model_expire_overdue(h->model, target);
+    }
+}
+
 static void on_event(void *data, const struct vxc_event *event)
 {
     struct history *h = data;
 
+    if (event->type == VXC_EVENT_EXPIRE) {
+        expire_if_overdue(h, &(struct vxc_command){.name = event->name, .key = event->key});
+    }
     if (h->world->access != NULL) {
         access_on_event(h->world, event);
     } else if (event->kind == VXC_WATCH_MAP && !versions_note_event(h->versions, event)) {
@@ -392,6 +406,9 @@ static void on_result(void *data, uint32_t position, const struct vxc_result *re
         access_on_result(h->world, h->applied, c, result);
         return;
     }
+    if (result->code == 0 && !result->replayed) {
+        expire_if_overdue(h, c);
+    }
     ask_model(h, c, result);
     h->world->counts.withdrawals +=
         c->op == VXC_OP_SESSION_EXPIRE && c->flags == VXC_COMMAND_WITHDRAW;
@@ -443,9 +460,31 @@ static void check_epoch_start(struct history *h)
     sites_on_epoch(h->world, h->last, vxc_fsm_last_failover(h->fsm));
 }
 
-/* Every expired value has either been removed as such, with its event, or is in the backlog. */
+/* Expires the overdue values that the state no longer shows. Returns the number of the others. */
+static uint64_t follow_overdue_values(struct history *h)
+{
+    struct vxc_command query = {.op = VXC_OP_MAP_CONTAINS};
+    uint64_t visible = 0;
+
+    for (unsigned cursor = 0; versions_next_overdue(h->versions, &cursor, &query);) {
+        struct vxc_result result = {0};
+
+        vxc_fsm_query(h->fsm, &query, &result);
+        visible += result.found;
+        if (!result.found) {
+            expire_if_overdue(h, &query);
+        }
+    }
+    return visible;
+}
+
+/* Every expired value has either been removed as such, with its event, or is in the backlog. From
+ * format 7 on, the backlog also counts the values that are due but still visible. */
 static void check_expiries(struct history *h)
 {
+    const uint64_t overdue = follow_overdue_values(h);
+    const uint64_t expected =
+        versions_expiries(h->versions) + (vxc_fsm_format(h->fsm) >= VXC_FORMAT_MARKS ? overdue : 0);
     struct vxc_fsm_stats stats;
     uint64_t backlog;
 
@@ -453,13 +492,11 @@ static void check_expiries(struct history *h)
     backlog = vxc_fsm_expired_rows(h->fsm);
     vxc_fsm_stats(h->fsm, &stats);
     h->world->counts.deferred_expiries += h->last->history == h && backlog > 0;
-    if (h->world->access == NULL &&
-        stats.expired_rows_total + backlog != versions_expiries(h->versions)) {
+    if (h->world->access == NULL && stats.expired_rows_total + backlog != expected) {
         sim_violation(h->world,
                       "expiry: %" PRIu64 " values have expired at entry %" PRIu64 ", but %" PRIu64
                       " are removed and %" PRIu64 " wait",
-                      versions_expiries(h->versions), h->applied, stats.expired_rows_total,
-                      backlog);
+                      expected, h->applied, stats.expired_rows_total, backlog);
     }
 }
 

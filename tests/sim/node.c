@@ -593,6 +593,20 @@ static bool members_speak(void *data, uint8_t version)
            world->now_ns >= world->seed % (world->access != NULL ? 5 : 16) * SIM_S;
 }
 
+__typeof__(vxc_replica_next_entry_expiry_flags) __real_vxc_replica_next_entry_expiry_flags,
+    __wrap_vxc_replica_next_entry_expiry_flags;
+
+/* A primary holds expiry only while it waits for a slow disk, which few runs reach. */
+uint8_t __wrap_vxc_replica_next_entry_expiry_flags(const struct vxc_replica *replica)
+{
+    if (sim_world->options.workload == SIM_WORKLOAD_DATA && sim_world->seed % 7 == 3 &&
+        vxc_fsm_format(replica->options.fsm) >= VXC_FORMAT_EXPIRY &&
+        replica->entries_total % 3 == 0) {
+        return VXC_ENTRY_DEFERS_EXPIRY | VXC_ENTRY_HOLDS_EXPIRY;
+    }
+    return __real_vxc_replica_next_entry_expiry_flags(replica);
+}
+
 /* The usual limit, or one so low that ordinary entries pause, and events and reads wait. */
 static uint32_t work_limit(const struct node *node, unsigned which)
 {

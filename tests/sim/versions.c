@@ -84,19 +84,53 @@ static void add(struct timeline *h, struct version version)
     h->versions[h->count++] = version;
 }
 
+static bool is_due(const struct versions *v, const struct timeline *h)
+{
+    return h->due_ms != 0 && h->due_ms <= v->stamp_ms;
+}
+
+static void expire(struct versions *v, struct timeline *h, struct version at)
+{
+    h->due_ms = 0;
+    h->awaits_expiry_event = true;
+    v->expiries++;
+    add(h, at);
+}
+
 void versions_begin_entry(struct versions *v, uint64_t index, uint64_t stamp_ms, bool holds_expiry)
 {
     v->stamp_ms = stamp_ms;
     for (unsigned i = 0; i < v->count; i++) {
-        struct timeline *h = &v->timelines[i];
-
-        if (h->due_ms != 0 && h->due_ms <= stamp_ms && !holds_expiry) {
-            h->due_ms = 0;
-            h->awaits_expiry_event = true;
-            v->expiries++;
-            add(h, (struct version){.index = index});
+        if (is_due(v, &v->timelines[i]) && !holds_expiry) {
+            expire(v, &v->timelines[i], (struct version){.index = index});
         }
     }
+}
+
+bool versions_next_overdue(const struct versions *v, unsigned *cursor, struct vxc_command *target)
+{
+    while (*cursor < v->count) {
+        const struct timeline *h = &v->timelines[(*cursor)++];
+
+        if (is_due(v, h)) {
+            target->name = vxc_slice_of_string(h->name);
+            target->key = vxc_slice_of_string(h->key);
+            return true;
+        }
+    }
+    return false;
+}
+
+bool versions_expire_if_overdue(struct versions *v, uint64_t index, uint32_t position,
+                                const struct vxc_command *target)
+{
+    struct timeline *h = find(v, 'm', target->name, target->key);
+    const bool is_overdue = h != NULL && is_due(v, h);
+
+    if (is_overdue) {
+        expire(v, h, (struct version){.index = index, .position = position});
+    }
+    return is_overdue;
 }
 
 uint64_t versions_expiries(const struct versions *v)

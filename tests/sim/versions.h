@@ -9,6 +9,12 @@ struct versions *versions_create(void);
 /* Takes away what is due by `stamp_ms`. */
 void versions_begin_entry(struct versions *versions, uint64_t index, uint64_t stamp_ms,
                           bool holds_expiry);
+/* Sets the name and key of the next value that is due, but remains because the latest entry holds
+ * expiry. Start with *cursor = 0. */
+bool versions_next_overdue(const struct versions *versions, unsigned *cursor,
+                           struct vxc_command *target);
+bool versions_expire_if_overdue(struct versions *versions, uint64_t index, uint32_t position,
+                                const struct vxc_command *target);
 /* Values that have expired so far. */
 uint64_t versions_expiries(const struct versions *versions);
 struct vxc_event;

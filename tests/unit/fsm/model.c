@@ -718,6 +718,14 @@ void model_skip_epochs(struct model *m, uint64_t count)
     m->next_token += count << 40;
 }
 
+void model_expire_overdue(struct model *m, const struct vxc_command *target)
+{
+    struct item *item = model_find_item(m, VXC_WATCH_MAP, target);
+
+    vxc_check(item != NULL && item->due_ms != 0 && item->due_ms <= m->stamp_ms);
+    drop_item(m, item);
+}
+
 void model_begin_entry(struct model *m, uint64_t index, uint64_t stamp_ms, bool holds_expiry)
 {
     m->index = index;

@@ -23,6 +23,8 @@ void model_free(struct model *model);
 void model_skip_epochs(struct model *model, uint64_t count);
 /* Moves time and takes away what is due. */
 void model_begin_entry(struct model *model, uint64_t index, uint64_t stamp_ms, bool holds_expiry);
+/* Removes a map entry that model_begin_entry() has kept although it is due. */
+void model_expire_overdue(struct model *model, const struct vxc_command *target);
 /* `real` is what the state machine answered. */
 void model_apply(struct model *model, const struct vxc_command *command,
                  const struct vxc_result *real, struct model_result *out);
