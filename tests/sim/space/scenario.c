@@ -1,6 +1,8 @@
 #include "space.h"
 
+#include "base/minmax.h"
 #include "consensus/policy/retention.h"
+#include "consensus/replica/internal.h"
 #include "sim/pipeline.h"
 #include "writer.h"
 
@@ -240,12 +242,25 @@ static void yield_retained_log(struct space_run *space)
     writer_drain(space);
 }
 
+/* A rejection is correct if the state has no headroom even with a log of the usual size. */
+static void check_held_log_would_not_help(struct space_run *space)
+{
+    struct vxc_space disk = writer_await_primary(space)->replica->space.disk;
+    const uint64_t held = disk.log - vxc_min_u64(disk.log, USUAL_SEGMENTS * disk.segment);
+
+    disk.log -= held;
+    disk.state.disk_free += held;
+    if (held > 0 && vxc_space_headroom(&disk) > HEADROOM_TOLERANCE) {
+        sim_violation(space->world,
+                      "space: a write is rejected while %" PRIu64 " bytes of log are held", held);
+    }
+}
+
 /* A transfer holds the log, which takes the space that the state needs to grow. */
 static void yield_held_log(struct space_run *space)
 {
     struct world *world = space->world;
     const uint64_t keys = fill(space);
-    struct vxc_log_stats log;
 
     for (uint64_t id = 1; id <= world->options.nodes; id++) {
         world->nodes[id].disk.size += HELD_DISK_MIB * VXC_MIB;
@@ -258,11 +273,7 @@ static void yield_held_log(struct space_run *space)
     for (uint64_t i = 0; !space->was_rejected; i++) {
         writer_send(space, VXC_OP_MAP_PUT, keys + i / HELD_WRITES_PER_KEY, OVERWRITE_SIZE);
     }
-    vxc_log_stats(writer_await_primary(space)->log, &log);
-    if (log.bytes_on_disk > USUAL_SEGMENTS * log.segment_size) {
-        sim_violation(world, "space: a write is rejected while %" PRIu64 " bytes of log are held",
-                      log.bytes_on_disk);
-    }
+    check_held_log_would_not_help(space);
     writer_drain(space);
 }
 
