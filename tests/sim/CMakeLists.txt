@@ -50,7 +50,7 @@ vxc_seeds(sim.leases extended 1 60 ${leases})
 vxc_seeds(sim.leases_one_node extended 1 60 ${leases} --nodes 1)
 vxc_seeds(sim.limited extended 1 48 --workload limited)
 vxc_seeds(sim.sites extended 1 27 --workload sites --seconds 20)
-vxc_seeds(sim.space extended 4 6 ${space})
+vxc_seeds(sim.space extended 19 6 ${space})
 vxc_seeds(sim.space_one_node extended 1 6 --workload space --nodes 1)
 
 vxc_seeds(full.sim full 100001 200 --seconds 60)
