@@ -12,7 +12,7 @@ enum {
     DISK_MIB_MIN = 112, /* leaves about 20 MiB for data */
     DISK_MIB_MAX = 160,
     RECLAIM_MS = 20,                  /* as the storage thread's pause */
-    STALL_MS_MAX = 4000,              /* of a slow commit; a longer one could cause a failover */
+    STALL_MS_MAX = 4000,              /* of a slow commit */
     SETTLE_MS = 2000,                 /* for commits, truncations and the next measurement */
     HEADROOM_TOLERANCE = 2 * VXC_MIB, /* the free list, and one step of the preallocation */
     OVERWRITE_SIZE = 100000,

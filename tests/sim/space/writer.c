@@ -8,6 +8,7 @@
 
 enum {
     HANG_MS = 30000,           /* far longer than any injected stall */
+    HANDOVER_MS = 1000,        /* a transfer may complete this long after the stall */
     WINDOW = 4096,             /* commands in flight, as in a session */
     BYTES_PER_MS = 256 * 1024, /* of the client's link */
 };
@@ -51,8 +52,27 @@ struct node *writer_await_primary(struct space_run *space)
     return node_primary(space->world);
 }
 
+/* A primary whose commits stall may transfer its role, which fails the writes in flight. */
+static bool has_stalled_primary_handed_over(const struct world *world)
+{
+    for (uint64_t id = 1; id <= world->options.nodes; id++) {
+        const struct node *node = &world->nodes[id];
+
+        if (world->now_ns < node->stalled_until_ns + HANDOVER_MS * SIM_MS &&
+            node->stalled_until_ns != 0 && node->replica != NULL &&
+            vxc_replica_recent_handover_reason(node->replica) != VXC_UNIMPAIRED) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void on_failure(struct space_run *space, int code, const char *text)
 {
+    if ((code == VXC_EUNKNOWN || code == VXC_ENOTPRIMARY) &&
+        has_stalled_primary_handed_over(space->world)) {
+        return;
+    }
     if (code != VXC_ENOSPC || !space->may_reject || text == NULL) {
         writer_print_disks(space->world);
         sim_violation(space->world, "space: %s: a write failed with %s: %s", space->phase,
