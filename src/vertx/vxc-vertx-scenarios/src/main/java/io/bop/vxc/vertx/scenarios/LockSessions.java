@@ -61,6 +61,7 @@ public abstract class LockSessions extends Scenario {
         assertTrue(before.isHeld());
         before.release();
         Wait.until("the lock session is closed", () -> sessions() == 0);
+        node.close(); // before the second server: an outage that begins during the close delays it by timeoutMs
     }
 
     @Test
