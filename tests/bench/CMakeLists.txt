@@ -19,4 +19,7 @@ target_link_libraries(vxc_tenant PRIVATE vxc_client)
 add_subdirectory(peers)
 # docs/reference/performance.md and its charts match published.json.
 vxc_add_test(bench.pictures TIER extended SINGLE_CASE COMMAND python3 tests/bench/pictures_test.py)
+# The peers' cluster managers still run with the current toolchain.
+vxc_add_test(bench.managers TIER packaging REQUIRES build.java COST 240 SERIAL SINGLE_CASE
+    COMMAND tests/bench/run --quick --peers hazelcast,infinispan --only vertx)
 vxc_add_test(limits TIER limits SERIAL TIMEOUT 7200 COMMAND tests/bench/check_limits.py)

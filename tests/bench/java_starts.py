@@ -67,5 +67,5 @@ def test_durations_ms(ctx: Any, test_class: str) -> list[float]:
     jars = [os.path.join(vertx_clusters.JAVA_SOURCES, JUNIT_MODULE, "target/classes"),
             *vertx_clusters.class_path(JUNIT_MODULE)]
     with _isolated(ctx) as (prefix, options):
-        output = output_of([*prefix, "java", *options, FORCE_PORTABLE, "-cp", ":".join(jars), JUNIT_MAIN, test_class])
+        output = output_of([*prefix, ctx.java, *options, FORCE_PORTABLE, "-cp", ":".join(jars), JUNIT_MAIN, test_class])
     return json.loads(output.splitlines()[-1])

@@ -7,6 +7,8 @@ import java_starts
 from programs import BenchError
 from sections import static
 
+JAVA_SECTIONS = {"vertx", "traffic", "web_sessions", "growth", "portable"}
+
 
 def check(ctx: Any, names: list[str]) -> None:
     programs = ["vxcd", "vxc"] if names else []
@@ -25,7 +27,7 @@ def check(ctx: Any, names: list[str]) -> None:
     for name in ("sites", "idle", "availability", "recovery", "large_state", "backup"):
         if name in names and os.geteuid() != 0:
             raise BenchError("the section %s needs network namespaces or cgroups: run it as root" % name)
-    if {"vertx", "traffic", "web_sessions", "growth", "portable"} & set(names) and shutil.which("mvn") is None:
+    if JAVA_SECTIONS & set(names) and shutil.which("mvn") is None:
         raise BenchError("mvn is not installed: install Maven 3.10 and a JDK 25")
     for tool in ("mdb_copy", "mdb_dump", "lz4") if "backup" in names else ():
         if shutil.which(tool) is None:

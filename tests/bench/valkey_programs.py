@@ -4,7 +4,8 @@ import re
 import shutil
 from typing import Any
 
-from programs import BenchError, output_of
+import conda_packages
+from programs import output_of
 
 VERSION = "9.1.0"  # to install; PATH may have any release with the same major version
 MAJOR = VERSION.split(".")[0]
@@ -27,13 +28,5 @@ def directory(ctx: Any) -> str:
     for candidate in [*os.get_exec_path(), installed]:
         if (version(candidate) or "").startswith(MAJOR + "."):
             return os.path.abspath(candidate)
-    if shutil.which("micromamba") is None:
-        raise BenchError("Valkey %s not found: %s, or install micromamba, which downloads it" % (MAJOR, REMEDY))
-    ctx.step("installing Valkey " + VERSION)
-    shutil.rmtree(prefix, ignore_errors=True)  # an interrupted installation
-    try:
-        output_of(["micromamba", "create", "--quiet", "--yes", "--prefix", prefix, "--override-channels",
-                   "--channel", "conda-forge", "valkey-server=" + VERSION])
-    except BenchError as error:
-        raise BenchError("cannot install Valkey: %s\nRetry, or %s" % (error, REMEDY)) from None
+    conda_packages.install(ctx, "Valkey " + MAJOR, "valkey-server=" + VERSION, prefix, REMEDY)
     return installed

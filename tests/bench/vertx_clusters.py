@@ -70,7 +70,7 @@ class Node:
         self.log = os.path.join(ctx.work, "%s.%d.log" % (manager.NAME, number + 1))
         self._answers = queue.Queue()
         with open(self.log, "a", encoding="utf-8") as log:
-            self.process = spawn([*prefix, "java", *JVM_OPTIONS, *manager.jvm_options(number),
+            self.process = spawn([*prefix, ctx.java, *JVM_OPTIONS, *manager.jvm_options(number),
                                   "-cp", ":".join(jars), MAIN],
                                  stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True)
         threading.Thread(target=self._read, daemon=True).start()

@@ -41,7 +41,7 @@
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
-          <release>25</release>
+          <release>17</release> <!-- see tests/bench/java_runtime.py -->
         </configuration>
       </plugin>
       <plugin>
