@@ -8,11 +8,11 @@
 extern "C" {
 #endif
 
-/* Returns the version of the linked library, such as "0.5.0". It may be newer than this header.
+/* Returns the version of the linked library, such as "0.6.0". It may be newer than this header.
  * Thread-safe. */
 const char *vxc_version(void);
 
-/* Returns a static description with the versions of the linked components: "vertx-cluster 0.5.0,
+/* Returns a static description with the versions of the linked components: "vertx-cluster 0.6.0,
  * protocol version 1, libraft 0.22.1, LMDB 0.9.24". Thread-safe. */
 const char *vxc_greeting(void);
 

@@ -29,7 +29,7 @@
 
   <properties>
     <!-- The version of the whole product. CMake reads this element. -->
-    <revision>0.5.0</revision>
+    <revision>0.6.0</revision>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- the folder of vxcd and vxc; VXC_BIN or -Dvxc.bin name another one -->
     <vxc.root>${project.basedir}/../../..</vxc.root>

@@ -17,7 +17,7 @@ fails() {
 
 # manual COMMAND: repeated while vxc finds no primary within its default timeout, which a busy machine can exceed.
 manual() {
-    local command=${1//0.5.0/$image_version} status
+    local command=${1//0.6.0/$image_version} status
     eventually eval "{ $command; } >${work@Q}/manual.out 2>&1; (((status = \$?) != 3))"
     [ "$status" = 0 ] || give_up "$command" "$(cat "$work/manual.out" && recent_logs)"
     ok "$command"
@@ -36,7 +36,7 @@ data=/var/lib/vertx-cluster
 volumes=$work/engine/var/lib/containers/storage/volumes
 load_image
 load_debian
-manual 'skopeo copy --all oci:build/packages/image/oci:0.5.0 docker://registry.example/vertx-cluster:0.5.0'
+manual 'skopeo copy --all oci:build/packages/image/oci:0.6.0 docker://registry.example/vertx-cluster:0.6.0'
 manual "printf 'FROM debian:12-slim\nRUN apt-get update && apt-get install -y lmdb-utils\n' | docker build -t lmdb-utils -"
 
 # ---- a single node ----
@@ -49,7 +49,7 @@ equal 'and listens only on loopback' 127.0.0.1:7400 \
 check 'and exits with status 0 on SIGTERM' stop_container plain
 
 run_single_node() {
-    manual 'docker run -d --name vertx-cluster -p 127.0.0.1:7400:7400 -v vertx-cluster:/var/lib/vertx-cluster vertx-cluster:0.5.0 --host 0.0.0.0 --i-accept-plaintext-on 0.0.0.0 --advertise 127.0.0.1:7400'
+    manual 'docker run -d --name vertx-cluster -p 127.0.0.1:7400:7400 -v vertx-cluster:/var/lib/vertx-cluster vertx-cluster:0.6.0 --host 0.0.0.0 --i-accept-plaintext-on 0.0.0.0 --advertise 127.0.0.1:7400'
 }
 run_single_node
 manual 'docker exec vertx-cluster vxc map put greetings en hello'

@@ -5,7 +5,7 @@
 #   docker compose run --rm vxc member list
 
 x-container: &container
-  image: ${VXC_IMAGE:-vertx-cluster:0.5.0}
+  image: ${VXC_IMAGE:-vertx-cluster:0.6.0}
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]

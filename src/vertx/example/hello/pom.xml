@@ -12,7 +12,7 @@
     <dependency>
       <groupId>io.bop</groupId>
       <artifactId>vxc-vertx5-embedded</artifactId>
-      <version>0.5.0</version>
+      <version>0.6.0</version>
     </dependency>
   </dependencies>
 
