@@ -14,14 +14,7 @@ set(FAILING_HEAP ${CMAKE_CURRENT_SOURCE_DIR}/lib/failing_heap.c)
 # A client of one socket, made of the wire codec.
 set(CALLER ${CMAKE_CURRENT_SOURCE_DIR}/lib/caller.c)
 
-# The rows that each variant of a test with the option RELEASES covers.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS lib/releases.txt)
-file(STRINGS lib/releases.txt older REGEX "^[0-9a-f]")
-list(POP_BACK older latest)
-list(JOIN older "\n" older)
-foreach(part latest older)
-    file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/releases-${part}.txt CONTENT "${${part}}\n")
-endforeach()
 
 vxc_add_build(asan)
 vxc_add_build(tsan vxcd vxc tsan_tests)

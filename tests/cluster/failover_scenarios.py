@@ -12,9 +12,9 @@ from cluster import Node, eventually
 from failover_history import WITHOUT_LOCKS, check_lost_writes, judge_across_failover
 from network import HANG_SECONDS
 from resource_server import Resource
-from scenarios import ALL, OUTCOME_UNKNOWN, SITES_FORMAT, STATE_FORMAT, Holder, Scenario, hand_over_to, scenario
+from scenarios import ALL, OUTCOME_UNKNOWN, Holder, Scenario, hand_over_to, scenario
 from site_cluster import SiteCluster, succeeded
-from site_steps import (ECONFLICT, EEXISTS, ELIMIT, ELOCKED, EUNKNOWN, EUNSUPPORTED, FEW_KEYS, await_known_lag,
+from site_steps import (ECONFLICT, EEXISTS, ELIMIT, ELOCKED, EUNKNOWN, FEW_KEYS, await_known_lag,
                         code_of, cut_power, ids, repeat_until_done, switch_over, with_distant_sites)
 
 FENCED = 6  # exit status of vxcd
@@ -309,58 +309,17 @@ def divided_site(t: Any) -> None:
 def with_release(release: old_build.Release, cluster: SiteCluster) -> None:
     for node in cluster.nodes.values():
         node.programs = old_build.programs(release.commit)
-        if release.state_format < SITES_FORMAT:
-            node.options = node.options[:node.options.index("--site")]
 
 
 def upgrade_node(t: Any, node: Node) -> None:
     assert node.stop() == 0, "node %d does not stop cleanly" % node.id
     node.programs = t.cluster.programs
-    if "--site" not in node.options:
-        node.options = [*node.options, "--site", t.cluster.site_of(node)]
     node.start()
     t.cluster.await_applied([node])
 
 
-def check_refused_while_mixed(t: Any, what: str) -> None:
-    cluster, nodes = t.cluster, list(t.cluster.nodes.values())
-    t.history.await_progress()
-    cluster.await_applied(nodes)
-    before = membership(t, nodes)
-    for words in (["switchover", "b"], ["failover", "b", "--yes", "--ignore-active", "--without-majority"]):
-        done = cluster.client("site", *words)
-        t.check("%s: both sites replicate, and vxc site %s asks for the upgrade" % (what, words[0]),
-                done.returncode == 5 and "upgrade" in done.stderr.lower(), done.stderr.strip())
-    codes = [code_of(cluster.ask(cluster.sites["b"][0], "site_failover", site="b", flags=6))]
-    t.check("%s: the node itself refuses the failover" % what, codes == [EUNSUPPORTED], str(codes))
-    t.check("%s: the refusals change nothing" % what, membership(t, nodes) == before and
-            all(cluster.own_status(node).get("state_format", 1) == 1 for node in nodes))
-
-
-def sites_upgrade(t: Any) -> None:
-    """Old and new releases in both sites replicate; switchover and failover work only after the upgrade."""
-    cluster = t.cluster
-    (first, second, third), (remote, last) = cluster.sites["a"], cluster.sites["b"]
-    cluster.link("a", "b", delay_ms=15)
-    for node in (first, remote):
-        upgrade_node(t, node)
-    for primary, what in ((second, "old primary"), (first, "new primary")):
-        hand_over_to(t, primary)
-        check_refused_while_mixed(t, what)
-    for node in (second, third):
-        upgrade_node(t, node)
-    check_refused_while_mixed(t, "one old standby")
-    upgrade_node(t, last)
-    for node in cluster.nodes.values():
-        eventually(lambda: cluster.own_status(node)["state_format"] == STATE_FORMAT, "node %d migrates" % node.id)
-    await_known_lag(t)
-    switch_over(t, "b")
-    t.check("the switchover works after the upgrade", True)
-    fail_back(t)
-
-
 def sites_mixed(t: Any) -> None:
-    """With a release that has sites, switchover and failover work while both sites run both releases."""
+    """Switchover and failover work while both sites run both releases."""
     t.cluster.link("a", "b", delay_ms=15)
     for nodes in t.cluster.sites.values():
         upgrade_node(t, nodes[0])
@@ -382,7 +341,6 @@ def fail_back(t: Any) -> None:
     conclude(t, fail_over(t, "a"), "b")
 
 
-ALL.extend(Scenario(sites_upgrade if release.state_format < SITES_FORMAT else sites_mixed, 10, "upgrade",
-                    sites={"a": 3, "b": 2}, error_free=True, prepare=functools.partial(with_release, release),
-                    name="sites_upgrade_" + release.commit[:7])
+ALL.extend(Scenario(sites_mixed, 10, "upgrade", sites={"a": 3, "b": 2}, error_free=True,
+                    prepare=functools.partial(with_release, release), name="sites_upgrade_" + release.commit[:7])
            for release in old_build.releases())

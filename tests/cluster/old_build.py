@@ -25,7 +25,7 @@ class Release(NamedTuple):
 
 def releases() -> list[Release]:
     """Returns the releases, oldest first."""
-    lines = Path(os.environ.get("VXC_TEST_RELEASES", LIB / "releases.txt")).read_text(encoding="utf-8").splitlines()
+    lines = (LIB / "releases.txt").read_text(encoding="utf-8").splitlines()
     rows = [line.split() for line in lines if line.strip() and not line.startswith("#")]
     return [Release(row[0], row[1], int(row[2])) for row in rows]
 

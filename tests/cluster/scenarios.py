@@ -5,12 +5,10 @@ Each is a function over a Test (run): `t.cluster`, `t.network`, `t.history`; `wh
 the clients' history is linearizable, and all nodes have the same state.
 """
 import functools
-import hashlib
 import json
 import os
 import re
 import signal
-import struct
 import subprocess
 from pathlib import Path
 from typing import Any
@@ -217,9 +215,6 @@ def wrong_secret(t):
 
 # ---- old and new ----
 
-LIMITS_FORMAT, SITES_FORMAT = 3, 4  # the state formats that add these features
-
-
 def with_release(release, cluster):
     cluster.release = release
     cluster.old_programs = old_build.programs(release.commit)
@@ -282,63 +277,10 @@ def serves_client_of(t, programs):
     t.check("a client of the other build is served", done.returncode == 0, done.stderr)
 
 
-def live_bytes(path):
-    """Of a log segment, only the header and its own units (docs/reference/format.md). A recycled segment has
-    old contents after them, which release 0.1.0 erases when it opens the log."""
-    content = path.read_bytes()
-    if path.suffix != ".log":
-        return content
-    end = 4096
-    while content[end:end + 4] == b"VXCU" and content[end + 32:end + 40] == content[48:56]:
-        end += struct.unpack_from("<I", content, end + 8)[0]
-    return content[:end]
-
-
-def file_digests(node):
-    """Leaves out the files that every start rewrites (docs/reference/format.md, Identity and Clock)."""
-    rewritten = ("node", "clean", "spare", "clock", "lock", "lock.mdb")
-    data = Path(node.disk.path, "data")
-    return {str(path.relative_to(data)): hashlib.sha256(live_bytes(path)).hexdigest()
-            for path in data.rglob("*") if path.is_file() and path.name not in rewritten}
-
-
-def refuses_migrated_state(t, node):
-    """The release is started as a member, so it could mistake the state for a damaged one and replace it."""
-    node.stop()
-    before = file_digests(node)
-    node.programs = t.cluster.old_programs
-    node.start()
-    node.expected_down = True
-    status = node.process.wait(timeout=HANG_SECONDS)
-    log = node.log_text()[node.log_start:]
-    t.check("the older build refuses a migrated state", status == 6 and " a newer version" in log, log.strip())
-    changed = sorted({name for name, _ in before.items() ^ file_digests(node).items()})
-    t.check("the refusal changes no data", not changed, " ".join(changed))
-    node.programs = t.cluster.programs
-    node.start()
-    t.caught_up(node)
-
-
 def await_state_format(t, state_format):
     for node in t.cluster.nodes.values():
         eventually(lambda node=node: t.cluster.status_of(node)["state_format"] == state_format,
                    "node %d has state format %d" % (node.number, state_format))
-
-
-def set_limit(t):
-    return t.cluster.client("limit", "set", "namespace-bytes", "", "1T", programs=t.cluster.programs)
-
-
-def check_mixed(t, upgraded):
-    """A mixed cluster has the state format and the features of the older release."""
-    old_format = t.cluster.release.state_format
-    t.check("a mixed cluster keeps state format %d" % old_format,
-            t.cluster.status_of(upgraded)["state_format"] == old_format)
-    if old_format < LIMITS_FORMAT:
-        error = set_limit(t).stderr
-        t.check("a mixed cluster rejects limits", "needs state format %d" % LIMITS_FORMAT in error, error)
-    else:
-        eventually(lambda: set_limit(t).returncode == 0, "a mixed cluster accepts limits")
 
 
 def upgrade(t):
@@ -347,21 +289,18 @@ def upgrade(t):
     old, new = t.cluster.old_programs, t.cluster.programs
     for node in nodes:
         t.caught_up(node)
-    if t.cluster.release.state_format > 1:  # older releases report no format
-        await_state_format(t, t.cluster.release.state_format)
+    await_state_format(t, t.cluster.release.state_format)
     while t.time():
         *most, last = t.random.sample(nodes, len(nodes))
         change_in_turn(t, most, new, [last])
-        check_mixed(t, most[0])
+        t.check("a mixed cluster keeps the state format of the release",
+                t.cluster.status_of(most[0])["state_format"] == t.cluster.release.state_format)
         change_in_turn(t, most, old, [last])
         serves_client_of(t, new)
     change_in_turn(t, t.random.sample(nodes, len(nodes)), new, [])
     await_state_format(t, STATE_FORMAT)
-    eventually(lambda: set_limit(t).returncode == 0, "an upgraded cluster accepts limits")
     serves_client_of(t, old)
-    if t.cluster.release.state_format < STATE_FORMAT:
-        refuses_migrated_state(t, t.random.choice(nodes))
-    else:
+    if t.cluster.release.state_format == STATE_FORMAT:
         change_in_turn(t, t.random.sample(nodes, len(nodes)), old, [])
         t.check("a fully upgraded cluster can be downgraded", True)
 

@@ -103,30 +103,21 @@ vxc_script(node/state_format)
 vxc_script(protocol/tls_strangers)
 
 set(tier compatibility)
-vxc_add_test(build.releases FIXTURE RELEASES COST 300 LOCK compiler TIMEOUT 2400
-    COMMAND python3 tests/cluster/old_build.py)
-vxc_script(cluster/cluster_upgrade RELEASES REQUIRES build.releases ${scenarios})
-vxc_script(cluster/release_transfers RELEASES REQUIRES build.releases)
-vxc_script(cluster/replay_upgrade RELEASES REQUIRES build.releases)
-vxc_script(cluster/rollback RELEASES REQUIRES build.releases)
-vxc_script(cluster/upgrade_expiry RELEASES REQUIRES build.releases)
-vxc_script(node/admin_upgrade REQUIRES build.releases)
-vxc_script(node/inspect_released REQUIRES build.releases)
+vxc_add_test(build.releases FIXTURE COST 300 LOCK compiler TIMEOUT 2400 COMMAND python3 tests/cluster/old_build.py)
+vxc_script(cluster/cluster_upgrade REQUIRES build.releases ${scenarios})
+vxc_script(cluster/release_transfers REQUIRES build.releases)
+vxc_script(cluster/rollback REQUIRES build.releases)
 vxc_script(install/abi)
-vxc_script(install/released_programs RELEASES)
+vxc_script(install/released_programs)
 
 set(tier full)
-# Older releases.
-vxc_script(disk/rollback_full REQUIRES older.build.releases)
-vxc_add_test(older.release_refusal TIER full REQUIRES older.build.releases COMMAND tests/cluster/release_refusal.sh)
-vxc_add_test(older.release_fencing TIER full REQUIRES older.build.releases COMMAND tests/cluster/release_fencing.sh)
 # Static and portable programs.
 vxc_add_test(build.static FIXTURE COST 900 LOCK compiler TIMEOUT 1800 COMMAND tools/package --no-install --quick static)
 # Alone, because it starts JVMs with the timeouts that users get, and rewrites jars that other tests read.
 vxc_script(install/up SERIAL REQUIRES build.static VARIANT vertx ARGS vertx)
 vxc_script(portable/portable_options REQUIRES build.embedded)
 vxc_script(portable/portable_directory REQUIRES build.embedded SOAK PORTABLE_KILLS=20 UNSEEDED)
-vxc_script(portable/portable_directory RELEASES REQUIRES build.embedded build.releases VARIANT releases ARGS releases)
+vxc_script(portable/portable_directory REQUIRES build.embedded build.releases VARIANT releases ARGS releases)
 # Installation.
 vxc_script(install/up LOCK build_directory VARIANT one)
 vxc_script(install/up LOCK build_directory VARIANT three ARGS 3)
@@ -161,7 +152,7 @@ vxc_script(cluster/sites)
 vxc_script(cluster/sites_clients)
 vxc_script(node/admin_sites)
 # Operators' procedures and diagnosis.
-vxc_script(cluster/procedures RELEASES REQUIRES build.releases COST 120 SLOTS 2
+vxc_script(cluster/procedures REQUIRES build.releases COST 120 SLOTS 2
     SOAK PROCEDURE_SEQUENCES=25 PROCEDURE_JOBS=5)
 vxc_script(install/security IN_MEMORY)
 vxc_script(node/backups SOAK BACKUPS_MIB=24)

@@ -27,9 +27,9 @@ foreach(line IN LISTS lines)
     elseif(name MATCHES "^java[.]vxc-junit5.*[.]portable$")
         set(options TIER packaging)
     elseif(part STREQUAL "upgrade")
-        set(options TIER full REQUIRES older.build.releases)
+        set(options TIER full REQUIRES build.releases)
     elseif(part STREQUAL "releases")
-        set(options TIER compatibility RELEASES REQUIRES build.releases)
+        set(options TIER compatibility REQUIRES build.releases)
     elseif(part STREQUAL "suites" OR name STREQUAL "java.vxc-vertx5.portable")
         # Vert.x's own suites use fixed ports, TTLs and lock waits of a few milliseconds, and a reply timeout of 500 ms.
         list(APPEND options SERIAL)
@@ -77,7 +77,7 @@ vxc_add_test(java.tutorial TIER full REQUIRES build.java COST 40
     COMMAND tests/integration/install/documents.sh --java docs/tutorial.md)
 vxc_add_test(java.balancer TIER full REQUIRES build.java COST 60 SERIAL COMMAND tests/java/balancer/run)
 vxc_add_test(java.migration TIER packaging REQUIRES build.java COST 90 SERIAL COMMAND tests/java/migration/run)
-vxc_add_test(java.api TIER compatibility RELEASES COMPILES LOCK maven REQUIRES build.java COMMAND tests/java/api)
+vxc_add_test(java.api TIER compatibility COMPILES LOCK maven REQUIRES build.java COMMAND tests/java/api)
 
 # The tests of each release since 0.2.0, in parts of a few minutes.
 vxc_add_test(build.released_tests FIXTURE COST 30 REQUIRES build.embedded

@@ -126,9 +126,9 @@ use_hang_timeout() {
 
 # ---- nodes ----
 
-# Prints the rows of releases.txt that this test covers.
+# Prints the rows of releases.txt.
 releases() {
-    grep '^[0-9a-f]' "${VXC_TEST_RELEASES:-$repository/tests/lib/releases.txt}"
+    grep '^[0-9a-f]' "$repository/tests/lib/releases.txt"
 }
 
 # free_ports COUNT: prints unused ports, one per line. They are reserved until the test exits.

@@ -36,7 +36,7 @@ class Machine:
     def start(self):
         d = self.deployment
         command = [d.server / "vxcd", "--data", self.data, "--port", str(self.port), "--site", self.site,
-                   "--discover", ",".join(m.address for m in d.listed()), "--expect", str(d.expect),
+                   "--discover", ",".join(m.address for m in d.machines), "--expect", str(d.expect),
                    "--secret-file", d.secret, "--memory", "128M", *d.options]
         with self.log.open("ab") as log:
             self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
@@ -69,7 +69,6 @@ class Deployment:
         self.work, self.programs = work, programs
         self.server = programs  # the directory of the vxcd that is started next
         self.options = []
-        self.lists_founders_only = False
         self.secret = work / "secret"
         self.secret.touch(mode=0o600)
         self.secret.write_text(f"the secret of {work}\n")
@@ -91,9 +90,6 @@ class Deployment:
             self.application.join()
         for machine in self.machines:
             machine.kill()
-
-    def listed(self):
-        return self.machines[:3] if self.lists_founders_only else self.machines
 
     def running(self):
         return [m for m in self.machines if m.process is not None]
@@ -173,7 +169,7 @@ class Deployment:
         for machine, status in statuses.items():
             if status["applied_index"] < newest:
                 return f"{machine} has not caught up"
-            topology = status.get("topology") if status["state_format"] >= 5 else None
+            topology = status.get("topology")
             if topology and (topology["voters"], topology["missing_voters"]) != (self.expect,
                                                                                   self.expect - len(voters)):
                 return f"{machine} reports {topology} with {len(voters)} of {self.expect} voters"

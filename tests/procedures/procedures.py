@@ -190,7 +190,6 @@ def upgrade(d, rng):
         return "restart all members"
     held = d.running()[0].status()["state_format"]
     rolls_back = rng.random() < 0.5
-    d.lists_founders_only = False
     stages = [(d.programs, ["--state-format", str(held)])]
     for server, hold in stages + [(previous, []), *stages] * rolls_back:
         d.server, d.options = server, options + hold

@@ -37,7 +37,6 @@ def create(d, rng):
     if rng.random() < PREVIOUS_RELEASE_SHARE:
         release = old_build.releases()[-1]
         d.server = Path(old_build.programs(release.commit))
-        d.lists_founders_only = release.state_format < 5  # as the manual of 0.2.0 prescribes
     start_all(d.machines, rng)
     d.settle()
     d.add_users()

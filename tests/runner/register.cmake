@@ -19,13 +19,12 @@
 #   SINGLE_CASE       reports by its exit status alone
 #   IN_MEMORY         TMPDIR is on tmpfs if possible; the asan, soak and search variants always use the disk
 #   SANITIZE preset…  adds the variant <preset>.NAME: asan to the sanitizers tier, tsan to the full tier
-#   RELEASES          covers the latest release; adds older.NAME, for the other releases, to the full tier
 #   SOAK name=value…  adds soak.NAME with these variables, if there are any, and search.NAME, which has random seeds
 #   UNSEEDED          omits search.NAME
 #
 # A test's labels are "tier:<tier>", its name and each prefix of the name that ends before a dot.
 function(vxc_add_test NAME)
-    cmake_parse_arguments(T "SERIAL;FIXTURE;SINGLE_CASE;IN_MEMORY;BACKGROUND;COMPILES;RELEASES;UNSEEDED"
+    cmake_parse_arguments(T "SERIAL;FIXTURE;SINGLE_CASE;IN_MEMORY;BACKGROUND;COMPILES;UNSEEDED"
         "TIER;PRESET;TIMEOUT;COST;SLOTS" "COMMAND;LOCK;REQUIRES;ENV;SANITIZE;SOAK"
         TIER default TIMEOUT 900 COST 1 SLOTS 1 ${ARGN})
     if(T_UNPARSED_ARGUMENTS)
@@ -39,10 +38,6 @@ function(vxc_add_test NAME)
         message(FATAL_ERROR "test ${NAME}: SANITIZE takes asan and tsan, not '${T_SANITIZE}'")
     endif()
     vxc_reject_pinned_seed(${NAME} "${T_COMMAND};${T_ENV}")
-    if(T_RELEASES)
-        vxc_register_older_releases(older.${NAME})
-        list(APPEND T_ENV VXC_TEST_RELEASES=${PROJECT_BINARY_DIR}/releases-latest.txt)
-    endif()
     vxc_register_test(${NAME} ${T_TIER} "${T_PRESET}")
     if(asan IN_LIST T_SANITIZE)
         vxc_register_test(asan.${NAME} sanitizers asan)
@@ -58,12 +53,6 @@ function(vxc_add_test NAME)
     if(SOAK IN_LIST ARGN AND NOT T_UNSEEDED)
         vxc_register_test(search.${NAME} search "${T_PRESET}")
     endif()
-endfunction()
-
-function(vxc_register_older_releases NAME)
-    list(APPEND T_ENV VXC_TEST_RELEASES=${PROJECT_BINARY_DIR}/releases-older.txt)
-    list(TRANSFORM T_REQUIRES REPLACE "^build[.]releases$" older.build.releases)
-    vxc_register_test(${NAME} full "${T_PRESET}")
 endfunction()
 
 # A change to the simulator's schedule can make a single seed miss its bug, and it would still pass.

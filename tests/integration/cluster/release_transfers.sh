@@ -8,8 +8,6 @@
 # shellcheck source=../../cluster/patient.sh
 . "$repository/tests/cluster/patient.sh"
 
-export VERTX_CLUSTER_ELECTION_TIMEOUT=$((election_seconds * 1000)) # the oldest releases accept no unit
-
 old() {
     PATH=$programs:$PATH "$@"
 }

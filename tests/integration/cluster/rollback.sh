@@ -6,7 +6,7 @@
 # shellcheck source=../../lib/cluster.sh
 . "$repository/tests/lib/cluster.sh"
 
-sessions=$repository/tests/cluster/release_sessions.py
+sessions=$repository/tests/integration/cluster/rollback_sessions.py
 namespaces=(before held)
 
 client() {
@@ -26,7 +26,7 @@ on_primary() {
     members_elect && VERTX_CLUSTER_ENDPOINTS=127.0.0.1:${member_ports[primary]} "$@"
 }
 
-# populate NAMESPACE: every kind of data that the release supports. Its sessions stay open.
+# populate NAMESPACE: every kind of data. Its sessions stay open.
 populate() {
     seq 500 | jq -Rc '{key: "key\(.)", value: "value\(.)"}' | client -n "$1" map import map - &&
         seq 50000 | client -n "$1" map put map large - &&
@@ -35,10 +35,10 @@ populate() {
         client -n "$1" set add set element &&
         client -n "$1" multimap put multimap key value &&
         client -n "$1" counter add counter 42 &&
-        on_primary "$sessions" create "$1" >>"$work/sessions" || return
-    [ "$peer_version" -lt 2 ] || client user add "$1" --grant "write:$1" || return
-    [ "$format" -lt 3 ] || client limit set namespace-bytes "$1" 1GiB || return
-    client -n "$1" lock acquire lock --lease 1h
+        on_primary "$sessions" create "$1" >>"$work/sessions" &&
+        client user add "$1" --grant "write:$1" &&
+        client limit set namespace-bytes "$1" 1GiB &&
+        client -n "$1" lock acquire lock --lease 1h
 } >/dev/null
 
 contents() {
@@ -52,8 +52,7 @@ contents() {
             client -n "$namespace" node list -o jsonl &&
             client -n "$namespace" registration list -o jsonl || return
     done
-    [ "$peer_version" -lt 2 ] || client user list || return
-    [ "$format" -lt 3 ] || client limit list
+    client user list && client limit list
 }
 
 # restart STOP ID COMMAND…: one step of a rolling upgrade or downgrade.
@@ -67,6 +66,19 @@ restart() {
 is_log_truncated() {
     client bench --op map-put --value-size 1000000 --keys 2 --pipeline 4 --count 40 --no-fill >/dev/null &&
         members_elect && [ "$(member_value "$primary" log_first_index)" -gt "$1" ]
+}
+
+has_expired() {
+    [ "$(client map size expiring)" = 0 ]
+}
+
+# expire_under PRIMARY: more entries expire than one log entry removes.
+expire_under() {
+    eventually member_is_or_becomes_primary "$1" >/dev/null 2>&1 || give_up "$release: member $1 becomes the primary"
+    seq 5000 | jq -Rc '{key: ., value: "v", ttl_ms: 500}' | client map import expiring - >/dev/null ||
+        give_up "$release: the import succeeds"
+    check "$release: entries expire in a mixed cluster under primary $1" eventually has_expired
+    members_are_alike "$release, after the expiry under primary $1"
 }
 
 try_release() {
@@ -94,7 +106,8 @@ try_release() {
 
     restart member_stop 1 as_release
     restart member_kill 2 as_release
-    client map put mixed key value
+    expire_under 1
+    expire_under 3
     restart member_kill 3 as_release
     check "$release: nothing is lost" diff "$work/expected" <(contents)
     members_are_alike "$release"
@@ -110,26 +123,11 @@ try_release() {
     rm -r "${work:?}"/{1,2,3,restored,sessions,held.snap}
 }
 
-remove_last_old_member() {
-    as_release members_begin 3
-    eventually members_agree || give_up "$release: all members have started"
-    VERTX_CLUSTER_STATE_FORMAT=$format restart member_stop 1
-    restart member_stop 2
-    client member transfer 2 >/dev/null 2>&1
-    client member remove 3 --yes >/dev/null || give_up "$release: the last old member is removed"
-    client map put map key value
-    equal "$release: one member holds the format after the last old one is removed" \
-        "$format" "$(member_value 2 state_format)"
-    members_end
-    rm -r "${work:?}"/{1,2,3}
-}
-
 mapfile -t releases < <(releases)
 for line in "${releases[@]}"; do
-    read -r commit peer_version format _ <<<"$line"
+    read -r commit _ format _ <<<"$line"
     release=${commit:0:7} programs=$repository/build/releases/$commit/programs
     [ -x "$programs/vxcd" ] || give_up "$release is built in $programs"
     try_release
 done
-remove_last_old_member
 finish

@@ -59,10 +59,8 @@ alternate() {
     portable refuses 'a corrupt state is refused' 6 'checksum' vxcd --data "$data"
 }
 
-# Releases before 0.3.0 have only flock(), which Java does not see.
 share_with_release() {
-    local release=${1:0:7} programs=$repository/build/releases/$1/programs data=$work/$1 refusal=$in_use
-    [ "$2" -ge 5 ] || refusal='temporarily unavailable'
+    local release=${1:0:7} programs=$repository/build/releases/$1/programs data=$work/$1
     PATH=$programs:$PATH node_start "$data"
     vxc map put m by release
     portable refuses "the portable node refuses the directory of a running $release" 5 "$in_use (pid $node)" \
@@ -70,7 +68,7 @@ share_with_release() {
     node_kill
     portable node_start "$data" --state-format "$2"
     vxc map put m also portable
-    refuses "$release refuses the directory of a running portable node" '[1-9]' "$refusal" \
+    refuses "$release refuses the directory of a running portable node" 5 "$in_use" \
         "$programs/vxcd" --data "$data" --port 0
     equal 'which continues to serve its data' release "$(vxc map get m by)"
     node_kill

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""Sessions with node entries and registrations, for release_data.sh. The server is $VERTX_CLUSTER_ENDPOINTS.
+"""Sessions with node entries and registrations, for rollback.sh. The server is $VERTX_CLUSTER_ENDPOINTS.
 
-release_sessions.py create NAMESPACE   opens them, and prints one line per session
-release_sessions.py close              reads those lines, and resumes, changes and closes each session
+rollback_sessions.py create NAMESPACE   opens them, and prints one line per session
+rollback_sessions.py close              reads those lines, and resumes, changes and closes each session
 """
 import json
 import os
@@ -11,7 +11,7 @@ import sys
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "lib"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "lib"))
 
 from wire import Connection  # noqa: E402
 
