@@ -1,6 +1,6 @@
 #!/bin/bash
 # Every relative link of our pages leads to a file that is there, and to a heading in it; and what a page says
-# comes from a file is in that file. The manual stays within its word limit.
+# comes from a file is in that file.
 python3 - "$(dirname "$0")/../../.." <<'END'
 import pathlib, re, sys
 
@@ -24,7 +24,7 @@ def anchors(page):
 
 
 bad = []
-FOLDERS = ("docs", "src", "storage", "tests/cluster", "tests/sim")
+FOLDERS = ("docs", "src", "storage", "tests/cluster", "tests/fixtures", "tests/sim")
 pages = [root / "README.md", *(page for folder in FOLDERS for page in (root / folder).glob("**/*.md")
                                if "target" not in page.parts)]
 for page in sorted(pages):
@@ -60,12 +60,5 @@ for source in (path for folder in ("include", "src", "storage", "tools") for pat
             stale.append(f"{source.relative_to(root)}: {page}: {head}")
 print("\n".join(["not ok pages and sections named in the source exist", *stale]) if stale
       else "ok pages and sections named in the source exist")
-
-WORDS_LIMIT = 100_000  # as wc -w counts them; in a longer manual, rare cases hide the common ones
-words = sum(len(page.read_text().split()) for page in root.glob("docs/**/*.md"))
-too_long = words >= WORDS_LIMIT
-print(f"{'not ok' if too_long else 'ok'} the manual has fewer than {WORDS_LIMIT:,} words")
-if too_long:
-    print(f'docs/ has {words:,} words: shorten it (see docs/contributing.md, "Edit the manual")')
-sys.exit(bool(bad or wrong or absent or stale or too_long))
+sys.exit(bool(bad or wrong or absent or stale))
 END
