@@ -76,6 +76,23 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
     add_compile_options($<IF:$<BOOL:${VXC_LTO}>,-g,-g1> -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
     add_link_options(-Wl,-z,relro,-z,now,-z,noexecstack)
 endif()
+# Debug packages are indexed by the build id, which only some compilers add by default.
+add_link_options(LINKER:--build-id=sha1)
+# A release reveals no path of the build machine: __FILE__ is relative, and debug information names a fixed directory.
+# That one is absolute, because gcc would store its working directory beside a relative name in an LTO object.
+set(path_options "")
+if(PROJECT_IS_TOP_LEVEL AND CMAKE_BUILD_TYPE STREQUAL "Release")
+    # ccache passes relative names to the compiler. It does not hash these mappings, so checkouts still share objects.
+    cmake_path(RELATIVE_PATH PROJECT_SOURCE_DIR BASE_DIRECTORY ${PROJECT_BINARY_DIR} OUTPUT_VARIABLE relative_source)
+    foreach(source ${relative_source} ${PROJECT_SOURCE_DIR})
+        list(APPEND path_options -fmacro-prefix-map=${source}/= -fdebug-prefix-map=${source}/=/usr/src/vertx-cluster/)
+    endforeach()
+    file(REAL_PATH ${PROJECT_BINARY_DIR} working_directory)
+    list(APPEND path_options -ffile-prefix-map=${working_directory}=/usr/src/vertx-cluster/build
+        -ffile-prefix-map=${PROJECT_BINARY_DIR}=/usr/src/vertx-cluster/build)
+    add_compile_options(${path_options})
+    add_link_options(${path_options}) # link-time optimization writes debug information too
+endif()
 set(product_options "")
 if(CMAKE_C_COMPILER_ID STREQUAL "GNU")
     # Inlining and range analysis make this warning report false positives, differently at each optimization level.

@@ -53,7 +53,7 @@ function(vxc_library FILE EXPORT SHARED STATIC)
     endforeach()
     set(object ${CMAKE_CURRENT_BINARY_DIR}/${FILE}.o)
     add_custom_command(OUTPUT ${object}
-        COMMAND ${CMAKE_C_COMPILER} -O2 ${lto_library_options} -r -nostdlib -o ${FILE}-all.o
+        COMMAND ${CMAKE_C_COMPILER} -O2 ${lto_library_options} ${path_options} -r -nostdlib -o ${FILE}-all.o
             -Wl,@${FILE}.wanted -Wl,--start-group ${archives} ${L_ARCHIVES} -Wl,--end-group
         COMMAND ${CMAKE_OBJCOPY} --keep-global-symbols=${FILE}.list ${FILE}-all.o ${object}
         DEPENDS ${L_LAYERS} ${L_ARCHIVES} ${CMAKE_CURRENT_BINARY_DIR}/${FILE}.list
