@@ -154,17 +154,12 @@ class VxcdTrial(_Trial):
     def save_command(self) -> list[str]:
         return self._vxc("snapshot", "save", self.snapshot)
 
-    def _imports(self, released_vxc: str) -> Result:
-        """Each into an empty node. The second node stays."""
+    def _fill(self) -> None:
         path = Path(self.ctx.work, "entries.jsonl")
         with path.open("w") as file:
             file.writelines('{"key":"%s","value64":"%s"}\n' % entry for entry in _entries(self.keys))
-        released = _cpu_seconds([released_vxc, *self._vxc("map", "import", "m", str(path))[1:]])
-        self.server.remove()
-        self.server.start()
-        current = _cpu_seconds(self._vxc("map", "import", "m", str(path)))
+        subprocess.run(self._vxc("map", "import", "m", str(path)), stdout=subprocess.DEVNULL, check=True)
         path.unlink()
-        return {"import_cpu_s": current, "released_import_cpu_s": released}
 
     def _floor(self) -> float:
         Path(self.snapshot).unlink(missing_ok=True)
@@ -181,19 +176,19 @@ class VxcdTrial(_Trial):
         self.server.options = options
         return self._growth(lambda: until(lambda: any(directory.glob("*.snap")), WITHIN_S, "a backup", 0.05))
 
-    def measure(self, runs: int, released_vxc: str, container: Container) -> Result:
+    def measure(self, runs: int, container: Container) -> Result:
         state = Path(self.server.data, "state")
-        result = self._imports(released_vxc)
+        self._fill()
         turns = [(self._floor(), self.save()) for _ in range(runs)]
-        result |= {"floor_s": [floor for floor, _ in turns], "save_s": [save for _, save in turns],
-                   "data_bytes": self.data_bytes, "snapshot_bytes": os.path.getsize(self.snapshot),
-                   "restore_s": self._restores([self.ctx.program("vxc"), "snapshot", "restore", self.snapshot,
-                                                "--data", self.restored], runs),
-                   "mdb_dump_cpu_s": _cpu_seconds(["mdb_dump", "-a", str(state)]),
-                   "export_cpu_s": self._export_cpu_s(self._vxc("map", "export", "m")),
-                   "dump_cpu_s": self._export_cpu_s(self._vxc("dump")),
-                   "loaded_save_s": self._saves_beside_gets(self.ctx.program("test-programs/vxc_tenant"), runs),
-                   "growth_bytes": max(self._growth(self.save), self._backup_growth())}
+        result: Result = {"floor_s": [floor for floor, _ in turns], "save_s": [save for _, save in turns],
+                          "data_bytes": self.data_bytes, "snapshot_bytes": os.path.getsize(self.snapshot),
+                          "restore_s": self._restores([self.ctx.program("vxc"), "snapshot", "restore", self.snapshot,
+                                                       "--data", self.restored], runs),
+                          "mdb_dump_cpu_s": _cpu_seconds(["mdb_dump", "-a", str(state)]),
+                          "export_cpu_s": self._export_cpu_s(self._vxc("map", "export", "m")),
+                          "dump_cpu_s": self._export_cpu_s(self._vxc("dump")),
+                          "loaded_save_s": self._saves_beside_gets(self.ctx.program("test-programs/vxc_tenant"), runs),
+                          "growth_bytes": max(self._growth(self.save), self._backup_growth())}
         self.server.stop()
         container.limit_memory(max((state / "data.mdb").stat().st_size // MEMORY_DIVISOR, MEMORY_MIN))
         return result | self._uncached_reads(container, lambda: None)

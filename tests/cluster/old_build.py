@@ -1,7 +1,7 @@
 """Builds vxcd and vxc of the earlier releases in tests/lib/releases.txt, for the upgrade tests.
 
 Each release is built once, without optimization, in build/releases/COMMIT/programs. Run as a script, this builds
-all of them. A release whose source is not available is an error.
+all of them. A release whose source is not available is an error. tests/fixtures/generate also builds older releases.
 """
 import fcntl
 import os
@@ -47,7 +47,7 @@ def libraft(tree: Path) -> tuple[str, str]:
     return archive, include
 
 
-def build(source: Path, target: Path, optimized: bool) -> None:
+def build(source: Path, target: Path) -> None:
     tree = target.with_suffix(".build")
     shutil.rmtree(tree, ignore_errors=True)
     archive, include = libraft(tree / "libraft")
@@ -58,7 +58,7 @@ def build(source: Path, target: Path, optimized: bool) -> None:
     # -w: a newer compiler must not trip the release's -Werror. The ceiling keeps the release from deriving its
     # version from the enclosing checkout.
     run("cmake", "-S", source, "-B", tree, "-G", "Ninja", "-DCMAKE_BUILD_TYPE=None",
-        "-DCMAKE_C_FLAGS=%s -DNDEBUG -w -I%s" % ("-O2" if optimized else "-O0", shlex.quote(include)),
+        "-DCMAKE_C_FLAGS=-O0 -DNDEBUG -w -I" + shlex.quote(include),
         "-DRAFT_ARCHIVE=" + archive, "-DVXC_TESTS=OFF", *downloads, *launcher,
         GIT_CEILING_DIRECTORIES=str(source.parent))
     run("cmake", "--build", tree, "-j", str(os.cpu_count() or 2), "--target", *PROGRAMS)
@@ -70,14 +70,14 @@ def build(source: Path, target: Path, optimized: bool) -> None:
     shutil.rmtree(tree)
 
 
-def programs(commit: str, optimized: bool = False) -> str:
+def programs(commit: str) -> str:
     """Returns the directory that holds the programs of a release, and builds them on first use."""
     source = Path(run(LIB / "release_source", commit).strip())
-    target = source.with_name("optimized" if optimized else "programs")
+    target = source.with_name("programs")
     with open(target.with_suffix(".lock"), "ab") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not target.is_dir():
-            build(source, target, optimized)
+            build(source, target)
     return str(target)
 
 

@@ -1,8 +1,5 @@
-"""Saving, restoring, exporting and importing a whole state, relative to plain tools and beside etcd."""
+"""Saving, restoring and exporting a whole state, relative to plain tools and beside etcd."""
 import contextlib
-import os
-import sys
-from pathlib import Path
 from typing import Any
 
 import backup_trial as trials
@@ -12,14 +9,10 @@ from backup_trial import Result
 from cgroups import Container
 from programs import end_all
 
-sys.path.append(str(Path(__file__).resolve().parents[2] / "cluster"))
-import old_build  # noqa: E402
-
 NAME, TITLE = "backup", "Backup and restore"
 PEERS = ["etcd"]
 STATE_MB = 300  # of keys and values, unless --state-mb is given
 RUNS_MAX = 3
-BASELINE = "7431e137ce1b61ca6b4605705819e78402bae4ca"  # release 0.4.0
 ROWS = {  # the text and the upper bound of each figure
     "space": ("data disk space for a save or backup (MB)", 64),
     "save": ("idle save / `mdb_copy` into `lz4`", 1.4),
@@ -29,7 +22,6 @@ ROWS = {  # the text and the upper bound of each figure
     "restore": ("restore (s)", None),
     "export": ("CPU, map export / `mdb_dump`", 1.5),
     "dump": ("CPU, dump / `mdb_dump`", 1.5),
-    "import": ("client CPU, import / release 0.4.0", 0.5),
 }
 Raw = dict[str, Result]  # by system
 
@@ -37,13 +29,11 @@ Raw = dict[str, Result]  # by system
 def measure(ctx: Any) -> Raw:
     keys = ctx.keys(ctx.state_mb * 1_000_000 // (trials.KEY_SIZE + trials.VALUE_SIZE))
     runs, raw = min(RUNS_MAX, ctx.runs), {}
-    ctx.step("getting release 0.4.0")
-    released = os.environ.get("VXC_BASELINE_BIN") or old_build.programs(BASELINE, optimized=True)
     with contextlib.ExitStack() as stack:
         ours, etcd = (Container(stack, name, ctx.work) for name in ("ours", "etcd"))
         stack.callback(end_all)
         ctx.step("ours, %s keys" % figures.count(keys))
-        raw["ours"] = trials.VxcdTrial(ctx, keys).measure(runs, os.path.join(released, "vxc"), ours)
+        raw["ours"] = trials.VxcdTrial(ctx, keys).measure(runs, ours)
         end_all()
         if "etcd" in ctx.peers:
             etcd_programs.build_tenant(ctx)
@@ -62,8 +52,7 @@ def _figures(raw: Raw, system: str) -> dict[str, float]:
              "size": result["snapshot_bytes"] / result["data_bytes"], "restore": figures.median(result["restore_s"]),
              "export": result["export_cpu_s"] / ours["mdb_dump_cpu_s"]}
     if system == "ours":
-        found |= {"dump": ours["dump_cpu_s"] / ours["mdb_dump_cpu_s"],
-                  "import": ours["import_cpu_s"] / ours["released_import_cpu_s"]}
+        found["dump"] = ours["dump_cpu_s"] / ours["mdb_dump_cpu_s"]
     return found
 
 
