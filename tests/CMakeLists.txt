@@ -85,7 +85,7 @@ endfunction()
 foreach(layer base wire tls storage fsm consensus net cluster gateway node client tools)
     add_subdirectory(unit/${layer})
 endforeach()
-foreach(folder cli fuzz integration java bench planted sim lint)
+foreach(folder cli fixtures fuzz integration java bench planted sim lint)
     add_subdirectory(${folder})
 endforeach()
 
