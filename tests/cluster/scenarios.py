@@ -319,7 +319,7 @@ def next_protocol(t):
         node.programs = os.path.join(t.cluster.programs, "test-programs", "next_protocol")
         node.start()
         for other in t.cluster.nodes.values():
-            eventually(lambda other=other: re.search(r"refused.* code=EVERSION .*run releases that have a version in",
+            eventually(lambda other=other: re.search(r"refused.* code=EVERSION .*upgrade the older member",
                                                      other.log_text()[marks[other.number]:]),
                        "node %d says that node %d is refused, and what to do" % (other.number, node.number))
         t.pause(0.5, 1)
