@@ -85,7 +85,7 @@ static bool find_type_in_mountinfo(FILE *mounts, dev_t device, char type[VXC_VOL
         unsigned device_major;
         unsigned device_minor;
 
-        /* NOLINTNEXTLINE(cert-err34-c): the kernel's numbers cannot overflow */
+        /* NOLINTNEXTLINE(bugprone-unchecked-string-to-number-conversion): from the kernel */
         if (end != NULL && sscanf(line, "%*u %*u %u:%u", &device_major, &device_minor) == 2 &&
             makedev(device_major, device_minor) == device && sscanf(end, " - %63s", type) == 1) {
             found = true;

@@ -22,7 +22,7 @@ static dev_t find_mount_device(const char *path)
     if (mounts == NULL) {
         return 0;
     }
-    /* NOLINTNEXTLINE(cert-err34-c): the kernel's numbers cannot overflow */
+    /* NOLINTNEXTLINE(bugprone-unchecked-string-to-number-conversion): from the kernel */
     while (fscanf(mounts, "%ju %*u %u:%u%*[^\n]", &id, &device_major, &device_minor) == 3) {
         if (id == st.stx_mnt_id) {
             device = makedev(device_major, device_minor);
@@ -48,7 +48,7 @@ bool vxc_file_locks_next(struct vxc_file_lock_iterator *locks, struct vxc_file_l
         uintmax_t inode;
 
         /* "3: POSIX  ADVISORY  WRITE 4711 08:02:131 17 17"; a waiter has "->" before the kind. */
-        /* NOLINTNEXTLINE(cert-err34-c): the kernel's numbers cannot overflow */
+        /* NOLINTNEXTLINE(bugprone-unchecked-string-to-number-conversion): from the kernel */
         if (sscanf(line, "%*d: %15s %*s %15s %d %x:%x:%ju %ld", kind, access, &lock->pid,
                    &device_major, &device_minor, &inode, &lock->first_byte) == 7 &&
             inode == locks->file.st_ino) {

@@ -238,7 +238,7 @@ static FILE *open_journal(const char *unit)
     }
     (void)snprintf(command, sizeof command,
                    "journalctl -q --no-pager -o cat -n 5000 -u %s 2>/dev/null", name);
-    return popen(command, "re"); /* NOLINT(cert-env33-c): the unit name was validated */
+    return popen(command, "re"); /* NOLINT(bugprone-command-processor): validated unit name */
 }
 
 void vxc_debug_write_log(void *data, FILE *out)

@@ -60,7 +60,7 @@ static void find_mount_options(dev_t device, char *options, size_t size)
         const char *last = strrchr(line, ' ');
         unsigned device_major, device_minor;
 
-        /* NOLINTNEXTLINE(cert-err34-c): the kernel's numbers cannot overflow */
+        /* NOLINTNEXTLINE(bugprone-unchecked-string-to-number-conversion): from the kernel */
         if (last != NULL && sscanf(line, "%*u %*u %u:%u", &device_major, &device_minor) == 2 &&
             makedev(device_major, device_minor) == device) {
             (void)snprintf(options, size, ",%.*s,", (int)strcspn(last + 1, "\n"), last + 1);

@@ -59,7 +59,7 @@ static int remove_root(void **state)
 
     (void)state;
     (void)snprintf(command, sizeof command, "rm -r '%s'", root);
-    return system(command); /* NOLINT(cert-env33-c): a path that this test made */
+    return system(command);
 }
 
 static void without_cgroups_the_limit_is_the_physical_memory(void **state)
