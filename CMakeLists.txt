@@ -19,6 +19,16 @@ if(NOT VXC_BUILD_VERSION)
     set(VXC_BUILD_VERSION ${PROJECT_VERSION})
 endif()
 
+# tools/lib/platforms.sh has the same minimums. Clang 19 is the first with constexpr and #embed.
+if(NOT (CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_C_COMPILER_VERSION VERSION_GREATER_EQUAL 16)
+        AND NOT (CMAKE_C_COMPILER_ID STREQUAL "Clang" AND CMAKE_C_COMPILER_VERSION VERSION_GREATER_EQUAL 19))
+    message(FATAL_ERROR "vertx-cluster is written in C23 and needs GCC 16, Clang 19 or newer, but the C compiler is\n"
+        "  ${CMAKE_C_COMPILER_ID} ${CMAKE_C_COMPILER_VERSION} (${CMAKE_C_COMPILER})\n"
+        "Install a newer one, and configure again with its name, for example:\n"
+        "  CC=clang-22 cmake --fresh ...\n"
+        "See \"Requirements\" in docs/operators/build.md. An installed libvxc can be used with any C99 compiler.")
+endif()
+
 include(CheckSymbolExists)
 check_symbol_exists(__GLIBC__ features.h VXC_HAVE_GLIBC)
 if(NOT CMAKE_SYSTEM_NAME STREQUAL "Linux" OR NOT VXC_HAVE_GLIBC)
@@ -34,7 +44,7 @@ cmake_dependent_option(VXC_TOOLS "build the programs vxcd and vxc" ${PROJECT_IS_
 cmake_dependent_option(VXC_TESTS "build the tests" ${PROJECT_IS_TOP_LEVEL} "VXC_TOOLS" OFF)
 option(VXC_INSTALL "install what is built" ${PROJECT_IS_TOP_LEVEL})
 option(VXC_STATIC "link vxcd and vxc statically; set by tools/package, which provides the sysroot" OFF)
-option(VXC_LTO "link-time optimization of a release build with gcc, as in the packages" OFF)
+option(VXC_LTO "link-time optimization of a release build, as in the packages; clang needs lld" OFF)
 option(VXC_FUZZ "build the libFuzzer targets (clang only)" OFF)
 option(VXC_COVERAGE "measure line and branch coverage" OFF)
 set(VXC_SANITIZE "" CACHE STRING "sanitizers, as in -fsanitize=: address,undefined or thread")
@@ -49,9 +59,9 @@ if(PROJECT_IS_TOP_LEVEL)
     # -O3 makes this program larger, not faster.
     set(CMAKE_C_FLAGS_RELEASE "-O2 -DNDEBUG")
     # Warnings depend on the compiler and the optimization level, and a new one must not stop a user's build. They are
-    # errors only in the builds that the tests use, with GCC 16 and the compilers of Debian 12 and 13.
+    # errors only in the builds that the tests use, with GCC 16 and Clang 22.
     if((CMAKE_BUILD_TYPE STREQUAL "Release" OR VXC_SANITIZE)
-            AND "${CMAKE_C_COMPILER_ID} ${CMAKE_C_COMPILER_VERSION}" MATCHES "^(GNU (12|14|16)|Clang (14|19))[.]")
+            AND "${CMAKE_C_COMPILER_ID} ${CMAKE_C_COMPILER_VERSION}" MATCHES "^(GNU 16|Clang 22)[.]")
         add_compile_options(-Werror -Wno-error=deprecated-declarations) # deprecations depend on the libraries
     endif()
 elseif(NOT VXC_TOOLS AND NOT VXC_INSTALL)
@@ -67,8 +77,7 @@ endif()
 add_compile_definitions(VXC_VERSION="${VXC_BUILD_VERSION}" _GNU_SOURCE=)
 add_compile_options(-Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes
     -Wmissing-prototypes -Wold-style-definition -Wvla -Wformat=2 -Wundef -Wpointer-arith
-    -Wcast-qual -Wwrite-strings -fstack-protector-strong -fno-strict-aliasing)
-add_compile_options($<$<C_COMPILER_ID:GNU>:-ftrivial-auto-var-init=zero>)
+    -Wcast-qual -Wwrite-strings -fstack-protector-strong -fno-strict-aliasing -ftrivial-auto-var-init=zero)
 # This warning depends on the optimizer, so another compiler may report false positives.
 add_compile_options($<$<C_COMPILER_ID:GNU>:-Wno-error=maybe-uninitialized>)
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
@@ -123,6 +132,13 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
     elseif(NOT VXC_STATIC)
         set(optimize_by_use ON) # see tools/optimization.cmake
     endif()
+elseif(CMAKE_BUILD_TYPE STREQUAL "Release" AND VXC_LTO)
+    set(product_options -flto)
+    if(NOT VXC_STATIC)
+        list(APPEND product_options -ffat-lto-objects) # for the other programs, as with gcc
+    endif()
+    set(lto_program_options -fuse-ld=lld ${product_options})
+    set(lto_library_options ${lto_program_options})
 endif()
 if(VXC_SANITIZE)
     add_compile_options(-fsanitize=${VXC_SANITIZE} -fno-sanitize-recover=all -fno-omit-frame-pointer)

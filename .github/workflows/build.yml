@@ -24,6 +24,7 @@ jobs:
         run: |
           mvn -B dependency:unpack -Dartifact=org.apache.maven:apache-maven:3.10.3:tar.gz:bin -DoutputDirectory=build
           echo "$GITHUB_WORKSPACE/build/apache-maven-3.10.3/bin" >>"$GITHUB_PATH"
+      # The image's compilers are too old for C23, so this also tests that tools/up installs one.
       - run: ./tools/up
       - run: ./tools/test
       - run: ./tools/up vertx

@@ -15,7 +15,7 @@ build() {
     build_folder=$root/build/$build_preset
     build_log=$root/build/$build_preset.log
     mkdir -p "$root/build"
-    if [ ! -f "$build_folder/build.ninja" ]; then
+    if [ ! -f "$build_folder/build.ninja" ] || has_unusable_compiler "$build_folder"; then
         tests=ON
         pkg-config --exists cmocka || tests=OFF
         configure "$build_preset" -DVXC_TESTS=$tests || return 1
@@ -30,11 +30,19 @@ configure() {
     configure_preset=$1
     shift
     require_tools cmake # an older one would only report that it cannot read the presets
+    require_compiler
+    ! has_unusable_compiler "$root/build/$configure_preset" || set -- --fresh "$@"
     launcher=''
     command -v ccache >/dev/null && launcher=-DCMAKE_C_COMPILER_LAUNCHER=ccache
     # shellcheck disable=SC2086 # an option or nothing
     (cd "$root" && quietly "$root/build/$configure_preset-configure.log" \
         cmake --preset "$configure_preset" $launcher "$@")
+}
+
+# has_unusable_compiler DIRECTORY: it was configured with a compiler that is too old or gone. CMake would keep that one.
+has_unusable_compiler() {
+    configured=$(sed -n 's/^CMAKE_C_COMPILER:[A-Z]*=//p' "$1/CMakeCache.txt" 2>/dev/null) &&
+        [ -n "$configured" ] && ! compiler_suffices "$configured"
 }
 
 # built_version DIRECTORY: the product's version in a configured build directory.

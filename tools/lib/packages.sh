@@ -4,26 +4,25 @@
 # configuration is never changed. Needs tools/lib/common.sh.
 #
 # Debian's CMake, Python, JDK, Maven, Go and Node.js are too old: see require_tools in platforms.sh.
+#
+# A package with CLANG in its name is needed only if the compiler is clang-VERSION, and gets that version.
 
 # shellcheck source=platforms.sh
 . "${root:?the top of the checkout}/tools/lib/platforms.sh"
 
 # The C programs and the tools that read their data. CMake obtains libraft, and LMDB if the packaged one is too old
-# (tools/packaging/dependency.cmake).
-packages_build='gcc libc6-dev ninja-build ca-certificates
+# (tools/packaging/dependency.cmake). A compiler is added if the machine has none that suffices.
+packages_build='libc6-dev ninja-build ca-certificates
     liblmdb-dev lmdb-utils libuv1-dev zlib1g-dev liblz4-dev libssl-dev liburing-dev libdeflate-dev
     libxxhash-dev libjansson-dev uthash-dev libevent-dev libedit-dev'
 # On Ubuntu 22.04, pkgconf conflicts with pkg-config, which works as well.
 command -v pkg-config >/dev/null || packages_build="$packages_build pkgconf"
 
-# The static programs: a compiler for the other architecture. Their libraries come from a sysroot.
-case $(uname -m) in
-aarch64) packages_static='gcc-x86-64-linux-gnu' ;;
-*) packages_static='gcc-aarch64-linux-gnu' ;;
-esac
+# The static programs: one toolchain for both architectures. Their libraries come from a sysroot.
+packages_static='clang-22 lld-22 llvm-22 binutils jq'
 
 # The Debian packages.
-packages_debian='debhelper'
+packages_debian='debhelper lld-CLANG'
 
 # The container image.
 packages_image='umoci skopeo jq'
@@ -35,18 +34,18 @@ zig=ziglang==0.17.1
 
 # The test tiers. Each also gets the groups build and default.
 packages_default='libcmocka-dev bats jq python3 openssl'
-packages_lint="clang clang-format clang-tidy shellcheck python3-venv $packages_java"
-packages_sanitizers=''
+packages_lint="clang-22 clang-format-22 clang-tidy-22 shellcheck python3-venv $packages_java"
+packages_sanitizers='libclang-rt-CLANG-dev'
 packages_extended='curl strace less shellcheck zsh fish'
-packages_system="curl rclone procps iproute2 mount e2fsprogs btrfs-progs xfsprogs strace $packages_java"
-packages_compatibility="git abigail-tools iproute2 mount $packages_java"
-packages_installation="g++ make mandoc systemd $packages_image"
-# Releases before 0.3.0 link libraries that the current source does not.
+packages_system="curl rclone procps iproute2 mount e2fsprogs btrfs-progs xfsprogs strace $packages_sanitizers
+    $packages_java"
+packages_compatibility="git gcc abigail-tools iproute2 mount $packages_java"
+packages_installation="g++ make mandoc systemd $packages_static $packages_image"
 packages_full="$packages_extended $packages_system $packages_compatibility $packages_installation
-    haproxy openssh-client dropbear-bin libinih-dev libsmartcols-dev libmicrohttpd-dev libgnutls28-dev"
+    haproxy openssh-client dropbear-bin"
 packages_packaging="git prometheus chromium $packages_debian lintian mmdebstrap podman runsc systemd-container
-    python3-yaml qemu-user-static wine64 $packages_extended $packages_system $packages_installation $packages_static"
-packages_soak="clang clang-tidy libclang-rt-dev e2fsprogs spin $packages_compatibility"
+    python3-yaml qemu-user-static wine64 $packages_extended $packages_system $packages_installation"
+packages_soak="clang-22 clang-tidy-22 libclang-rt-22-dev e2fsprogs spin $packages_sanitizers $packages_compatibility"
 packages_search=$packages_soak
 packages_limits="$packages_full $packages_packaging"
 
@@ -72,11 +71,38 @@ install_packages() {
         require_dependencies "$@"
         return
     fi
-    # shellcheck disable=SC2086 # a list of words
-    missing=$(missing_packages $wanted)
+    install_log=''
+    if compiler=$(find_compiler); then
+        require_compiler
+    else
+        say "no compiler in PATH is $compiler_needed"
+        update_package_lists
+        compiler=$(offered_compiler) ||
+            die 2 "the source needs $compiler_needed, but apt offers none of $versioned_compilers:" \
+                "install one from another source and set CC; $compiler_remedy"
+        wanted="$compiler $wanted"
+    fi
+    # shellcheck disable=SC2046 # a list of words
+    missing=$(missing_packages $(for_compiler "$compiler" "$wanted"))
     [ -n "$missing" ] || return 0
     say "missing packages: ${missing% }"
     install_missing
+}
+
+# Prints the best compiler that apt can install. Fails if there is none.
+offered_compiler() {
+    for candidate in $versioned_compilers; do
+        LC_ALL=C apt-cache policy "^$candidate\$" | grep -q 'Candidate: [0-9]' && echo "$candidate" && return
+    done
+    return 1
+}
+
+# for_compiler COMPILER PACKAGES: prints the packages, with those of CLANG resolved or omitted.
+for_compiler() {
+    case $1 in
+    clang-[0-9][0-9]) echo "$2" | sed "s/CLANG/${1#clang-}/g" ;;
+    *) echo "$2" | sed 's/[^ ]*CLANG[^ ]*//g' ;;
+    esac
 }
 
 # install_linters FOLDER: in a virtual environment of their own.
@@ -113,11 +139,17 @@ missing_packages() {
             }'
 }
 
-install_missing() {
+# Once per installation.
+update_package_lists() {
+    [ -z "$install_log" ] || return 0
     become_root
     install_log=$(mktemp)
     started=$(now_ms)
     apt_get update || die 2 "apt-get update failed: check the network connection (log: $install_log)"
+}
+
+install_missing() {
+    update_package_lists
     # shellcheck disable=SC2086
     apt_get install --no-install-recommends --no-remove $missing ||
         die 2 "apt-get install failed (log: $install_log)"

@@ -4,7 +4,7 @@
 
 # Columns: the group in packages.sh, how the dependency is detected, and its package on Fedora, Arch and openSUSE.
 dependencies='
-build   program:cc                gcc                 gcc         gcc
+build   compiler:clang>=19        clang               gcc         clang
 build   header:stdio.h            glibc-devel         glibc       glibc-devel
 build   program:cmake             cmake               cmake       cmake
 build   program:ninja             ninja-build         ninja       ninja
@@ -99,16 +99,45 @@ require_tools() {
     done
 }
 
+# The compilers that Debian and Ubuntu may offer besides their default one, best first. Each is also a package's name.
+versioned_compilers='gcc-16 clang-22 clang-21 clang-20 clang-19'
+compiler_needed='GCC 16, Clang 19 or newer' # as in CMakeLists.txt
+compiler_remedy='see "Requirements" in docs/operators/build.md'
+
+# compiler_suffices COMMAND
+compiler_suffices() {
+    # shellcheck disable=SC2086 # a command and its options
+    printf '#if __GNUC__ < 16 && __clang_major__ < 19\n#error\n#endif\n' | $1 -E -x c - >/dev/null 2>&1
+}
+
+# Prints CC if that is set, and otherwise the first compiler in PATH that suffices. Fails if there is none.
+find_compiler() {
+    [ -z "${CC:-}" ] || { echo "$CC" && return; }
+    for candidate in cc gcc $versioned_compilers clang; do
+        compiler_suffices "$candidate" && echo "$candidate" && return
+    done
+    return 1
+}
+
+# Exports a compiler that suffices as CC, or exits with status 2.
+require_compiler() {
+    CC=$(find_compiler) || die 2 "the source needs $compiler_needed, but PATH has no such compiler:" \
+        "install one or set CC; $compiler_remedy"
+    compiler_suffices "$CC" || die 2 "the source needs $compiler_needed, but CC is '$CC':" \
+        "change or unset CC; $compiler_remedy"
+    export CC
+}
+
 # has_dependency KIND:NAME
 has_dependency() {
     case $1 in
-    program:cc) compiler=${CC:-cc} && command -v "${compiler%% *}" ;;
+    compiler:*) find_compiler || command -v clang ;; # require_compiler reports one that is too old
     program:*) command -v "${1#*:}" ;;
     jdk:*) (PATH=${JAVA_HOME:+$JAVA_HOME/bin:}$PATH && java --version && javac --release "${1#*:}" --version) ;;
     module:*) pkg-config --exists "$(echo "${1#*:}" | sed 's/>=/ >= /')" ;;
     header:*)
         # shellcheck disable=SC2086 # a command and its options
-        echo "#include <${1#*:}>" | ${CC:-cc} ${CFLAGS:-} -E -x c -
+        echo "#include <${1#*:}>" | $(find_compiler || echo cc) ${CFLAGS:-} -E -x c -
         ;;
     esac >/dev/null 2>&1
 }

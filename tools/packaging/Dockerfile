@@ -12,7 +12,7 @@ WORKDIR /source
 # zig opens all object files of its C library at once, and Podman may allow only 1024.
 RUN ulimit -Sn 4096 || { echo 'the limit of open files is too low: add --ulimit nofile=4096:4096' >&2 && exit 2; }
 
-# A separate layer, so that a change to the source does not install the tools again.
+# A separate layer, so that a change to the source does not install the tools again. The compiler is clang-22.
 COPY tools/lib tools/lib
 RUN root=/source && . tools/lib/common.sh && . tools/lib/packages.sh && \
     packages_trust=p11-kit && install_packages build debian static image java trust && install_zig

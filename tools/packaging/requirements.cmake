@@ -1,4 +1,4 @@
-# The system's compiler and libraries. Each library's minimum is at most the oldest version on a supported
+# The system's libraries. Each library's minimum is at most the oldest version on a supported
 # platform (Ubuntu 22.04, RHEL 9), and tests/integration/install/source_build.sh builds against it.
 include(CheckCSourceCompiles)
 find_package(PkgConfig REQUIRED)
@@ -25,11 +25,6 @@ macro(vxc_require_module name)
     endif()
 endmacro()
 
-# The project is developed with GCC 16. The packages and the static programs are built with Debian 12's compilers,
-# which match its libraries and include a cross compiler, so the source uses only the part of C23 that GCC 12 has.
-if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_C_COMPILER_VERSION VERSION_LESS 12)
-    string(APPEND unmet "  gcc>=12\n")
-endif()
 vxc_require_module(DEFLATE libdeflate>=1.9)
 vxc_require_module(SSL libssl>=3)
 vxc_require_module(CRYPTO libcrypto>=3)

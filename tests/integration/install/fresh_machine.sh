@@ -47,6 +47,7 @@ apt_sources() {
 
 sources_before=$(apt_sources)
 passes './tools/up' './tools/up'
+check 'it installed and used clang-22' grep -q 'compiler identification is Clang 22' "$system/srv/build/release-configure.log"
 check 'libraft was built from source' grep -q 'libraft: building from' "$system/srv/build/release-configure.log"
 lmdb=using
 [ "$suite" != bookworm ] || lmdb='building from'
@@ -57,5 +58,5 @@ passes './tools/test' './tools/test'
 check 'its last line counts the tests' grep -qxE '[1-9][0-9]+ passed, 0 failed' <(tail -n 1 "$work/output")
 equal "apt's sources and preferences are unchanged" "$sources_before" "$(apt_sources)"
 passes 'the packages of other tiers were not installed' \
-    '! which git java go clang chromium prometheus systemctl | grep .'
+    '! which git java go gcc clang-tidy-22 chromium prometheus systemctl | grep .'
 finish

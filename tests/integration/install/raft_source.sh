@@ -124,6 +124,10 @@ for system in debian 'ubuntu debian' 'linuxmint ubuntu'; do
     DPKG_ADMINDIR=$work/dpkg exits_with "${system% *}: apt is asked for the packages" 2 \
         'Unable to locate package liblmdb-dev' up
 done
+mkdir "$work/no-compiler"
+for name in cc gcc gcc-16 clang{,-19,-20,-21,-22}; do ln -s /bin/false "$work/no-compiler/$name"; done
+CC='' PATH=$work/no-compiler:$PATH exits_with 'if apt has no compiler that suffices, the error says so' 2 \
+    'Clang 19 or newer, but apt offers none' up
 equal "apt's configuration is unchanged" "$apt_before" "$(apt_configuration)"
 
 mkdir "$work/modules"
@@ -148,9 +152,9 @@ END
 system_is fedora
 mkdir "$work/minimal"
 for program in dirname grep paste sed sort uname nproc; do ln -s "$(command -v $program)" "$work/minimal"; done
-PATH=$work/minimal up >"$work/minimal.log" 2>&1
+CC='' PATH=$work/minimal up >"$work/minimal.log" 2>&1
 check 'without a compiler, the tools are named too' \
-    grep -qx 'dnf install cmake gawk gcc glibc-devel .*' "$work/minimal.log"
+    grep -qx 'dnf install clang cmake gawk glibc-devel .*' "$work/minimal.log"
 PATH=$work/minimal exits_with 'one command names the packages for Vert.x too' 2 ' java-devel ' "$checkout/tools/up" vertx
 
 # ---- commands that cannot succeed ----
@@ -161,7 +165,7 @@ for system in fedora 'ubuntu debian'; do
     equal 'and prints nothing else' 1 "$(wc -l <"$work/output")"
 done
 system_is fedora
-CC='cc -g' exits_with 'CC may have options' 1 'cmake --preset release' up
+CC="${CC:-cc} -g" exits_with 'CC may have options' 1 'cmake --preset release' up
 JAVA_HOME=/nonexistent exits_with 'a wrong JAVA_HOME is named' 2 'JAVA_HOME is /nonexistent' "$checkout/tools/up" vertx
 mkdir -p "$work/java8/bin"
 ln -s /bin/false "$work/java8/bin/java"

@@ -3,7 +3,7 @@
 # own compiler, headers, libraries and tools, no Debian mirror, and regenerated source archives behind a proxy. PATH
 # has only the programs of a minimal system and of the packages that tools/up names.
 #
-#   oldest   Ubuntu 22.04's identity; GCC 12; of each library, at most the older version of Ubuntu 22.04 and RHEL 9
+#   oldest   Ubuntu 22.04's identity; Clang 19; of each library, at most the older version of Ubuntu 22.04 and RHEL 9
 #   newest   Fedora's identity; current versions
 #
 # The kernel, the shell and the C library at run time are this machine's. Needs root, x86-64, tests/java/build,
@@ -57,7 +57,7 @@ add_debian_11_packages() {
 
 case ${1:-} in
 oldest)
-    identity=$'ID=ubuntu\nID_LIKE=debian\nVERSION_CODENAME=jammy' gcc=12
+    identity=$'ID=ubuntu\nID_LIKE=debian\nVERSION_CODENAME=jammy' compiler='clang=19' made_by='clang version 19[.]'
     conda libraries --no-deps libuv=1.42.0 libdeflate=1.9 xxhash=0.8.0 lz4-c=1.9.3 zlib=1.2.11 libzlib=1.2.11 \
         openssl=3.0.0 libedit=3.1.20191231 ncurses=6.2 lmdb=0.9.24
     conda libevent --no-deps libevent=2.1.12 # its package asks for a later OpenSSL
@@ -67,7 +67,7 @@ oldest)
     ln -s /usr/bin/dpkg-query "$home/bin"
     ;;
 newest)
-    identity=ID=fedora gcc=16
+    identity=ID=fedora compiler='gcc=16' made_by='GCC: .* 16[.]'
     conda libraries libuv libdeflate xxhash lz4-c zlib openssl=3.5 libevent libedit liburing jansson cmocka lmdb=0.9
     conda tools cmake ninja python=3.15 jq=1.8 bats-core
     cp /usr/include/uthash.h "$prefix/include"
@@ -77,7 +77,7 @@ newest)
 esac
 conda java openjdk=25
 cp -rL "$(mvn -B --version | sed -n 's/^Maven home: //p')" "$home/maven"
-conda compiler "gcc=$gcc" binutils sysroot_linux-64=2.34 kernel-headers_linux-64=5.14
+conda compiler "$compiler" binutils sysroot_linux-64=2.34 kernel-headers_linux-64=5.14
 ln -s "$home"/tools/bin/{cmake,ctest,ninja,python3,jq} "$home/maven/bin/mvn" "$prefix"/bin/{openssl,mdb_*} \
     /usr/bin/{sh,awk,pkg-config,ldd,getconf,getent,iconv} "$home/bin"
 dpkg-query --listfiles bash coreutils grep sed tar gzip diffutils findutils util-linux procps | grep '/bin/.' |
@@ -101,7 +101,7 @@ as_user() {
 }
 
 passes './tools/up' as_user ./tools/up
-check "gcc $gcc compiled the server" grep "GCC: .* ${gcc}[.]" <(readelf -p .comment "$checkout/build/release/vxcd")
+check "$compiler compiled the server" grep "$made_by" <(readelf -p .comment "$checkout/build/release/vxcd")
 equal "with none of this machine's headers" 0 "$(as_user ninja -C build/release -t deps | grep -c '^ */usr/')"
 passes './tools/up vertx' as_user ./tools/up vertx
 check 'the artifacts have a native node' grep 'includes these nodes: portable, native x86_64' "$work/output"
@@ -115,7 +115,8 @@ passes 'the build is installed' as_user cmake --install build/release --prefix "
 rm "$home"/prefix/lib*/libvxc*.so*
 # shellcheck disable=SC2016 # expanded by the inner shell
 passes 'a program links the static library without libraft' as_user PKG_CONFIG_PATH="$(echo "$home"/prefix/lib*/pkgconfig)" \
-    sh -c 'cc $LDFLAGS -o ../program tests/integration/install/install_program.c $(pkg-config --static --cflags --libs vxc)'
+    sh -c '$0 $LDFLAGS -o ../program tests/integration/install/install_program.c $(pkg-config --static --cflags --libs vxc)' \
+    "${compiler%=*}"
 node_start "$work/data"
 equal 'and works' "$(vxcd --version | cut -d ' ' -f 2)" "$("$home/program" "$VERTX_CLUSTER_ENDPOINTS" 2>&1)"
 finish
