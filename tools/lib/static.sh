@@ -18,22 +18,27 @@ has_foreign_programs() {
     return 1
 }
 
-# build_static OUT [QUICK]: writes OUT/static/ARCH and, with the debug symbols, OUT/debug/ARCH. If QUICK is not empty,
-# it builds only for this machine and without link-time optimization.
+# build_static OUT QUICK OFFLINE: writes OUT/static/ARCH and, with the debug symbols, OUT/debug/ARCH. If QUICK is not
+# empty, it builds only for this machine and without link-time optimization. If OFFLINE is not empty, it does not
+# update the libraries.
 build_static() (
+    for tool in clang-22 ld.lld-22 llvm-objcopy-22 jq; do
+        command -v $tool >/dev/null || die 2 "$tool is not installed: run tools/package without --no-install"
+    done
     codename=$(debian_codename)
+    case $codename in
+    bookworm) debian_release=12 libgcc=libgcc-12-dev ;;
+    trixie) debian_release=13 libgcc=libgcc-14-dev ;;
+    esac
     mkdir -p "$root/build/static"
     # Tests and tools/up may ask for the programs at the same time.
     exec 9>"$root/build/static/lock"
     flock 9
-    lto=ON
-    [ -z "${2:-}" ] || lto=OFF static_architectures=$(uname -m)
+    lto=ON offline=$3
+    [ -z "$2" ] || lto=OFF static_architectures=$(uname -m)
     for architecture in $static_architectures; do
         step "building the static programs for $architecture"
         triplet=$architecture-linux-gnu directory=$root/build/static/$architecture
-        command -v "$triplet-gcc" >/dev/null ||
-            die 2 "$triplet-gcc is not installed: run tools/package without --no-install"
-        gcc_major=$("$triplet-gcc" -dumpversion)
         mkdir -p "$directory"
         static_sysroot
         static_compile
@@ -48,7 +53,16 @@ static_sysroot() {
     *) die 2 "static programs are built only for x86_64 and aarch64, not for $architecture" ;;
     esac
     # shellcheck disable=SC2086 # a list of words
-    sysroot "$directory/sysroot" "$codename" "$debian_architecture" "libgcc-$gcc_major-dev" $static_packages
+    set -- "$directory/sysroot" "$codename" "$debian_architecture" "$libgcc" $static_packages
+    sysroot "$@"
+    if sysroot_is_stale "$1"; then
+        if [ -n "$offline" ]; then
+            say "the libraries date from $(date -r "$1/.request" +%F); to update them, omit --no-install"
+        else
+            sysroot_update "$@" || die 1 "cannot update the libraries: to use those of $(date -r "$1/.request" +%F)," \
+                'add --no-install'
+        fi
+    fi
     [ ! -e "$directory/sysroot/.prepared" ] || return 0
     # Unpacked files have old timestamps, so ninja would not notice that they changed.
     rm -rf "$directory/cmake"
@@ -58,7 +72,7 @@ static_sysroot() {
     [ -e "$libraries/libuv.a" ] || ln -s libuv_a.a "$libraries/libuv.a"
     # With Debian 13's OpenSSL, these tables would make the embedded Vert.x artifact larger than Hazelcast. The price
     # is that a stack trace stops at a frame of libcrypto.
-    "$triplet-objcopy" --remove-section=.eh_frame "$libraries/libcrypto.a"
+    llvm-objcopy-22 --remove-section=.eh_frame "$libraries/libcrypto.a"
     touch "$directory/sysroot/.prepared"
 }
 
@@ -71,7 +85,7 @@ static_compile() {
         launcher=$(command -v ccache) || true
         quietly "$directory/configure.log" cmake -S "$root" -B "$directory/cmake" -G Ninja \
             --toolchain "$toolchain" -DCMAKE_SYSROOT="$directory/sysroot" \
-            -DVXC_STATIC_TRIPLET="$triplet" -DVXC_STATIC_GCC="$gcc_major" -DVXC_STATIC=ON \
+            -DVXC_STATIC_TRIPLET="$triplet" -DVXC_STATIC=ON \
             -DVXC_SYSTEM_LMDB=OFF -DVXC_SYSTEM_RAFT=OFF -DVXC_LTO="$lto" \
             -DCMAKE_BUILD_TYPE=Release -DVXC_TESTS=OFF -DVXC_INSTALL=OFF -DCMAKE_C_COMPILER_LAUNCHER="$launcher" ||
             die 1 "configuring the static build failed"
@@ -88,17 +102,19 @@ static_publish() {
     rm -rf "$stage"
     mkdir -p "$stage" "$1" "$2"
     built_version "$directory/cmake" >"$stage/VERSION"
-    "$root/tools/packaging/static/notices" "$(cat "$stage/VERSION")" "$directory/sysroot" \
-        "$directory/cmake/vxcd.map" "$directory/cmake/vxc.map" >"$stage/THIRD-PARTY-NOTICES"
+    scripts=$root/tools/packaging/static static_version=$(cat "$stage/VERSION")
+    "$scripts/contents" "$directory/sysroot" "$directory/cmake/vxcd.map" "$directory/cmake/vxc.map" >"$stage/contents"
+    "$scripts/notices" "$static_version" "$directory/sysroot" "$stage/contents" >"$stage/THIRD-PARTY-NOTICES"
+    "$scripts/sbom" "$static_version" "$debian_release" "$stage/contents" >"$stage/sbom.cdx.json"
     for program in vxcd vxc; do
-        "$triplet-objcopy" --only-keep-debug "$directory/cmake/$program" "$stage/$program.debug"
-        "$triplet-objcopy" --strip-all --remove-section=.comment --add-gnu-debuglink="$stage/$program.debug" \
+        llvm-objcopy-22 --only-keep-debug "$directory/cmake/$program" "$stage/$program.debug"
+        llvm-objcopy-22 --strip-all --remove-section=.comment --add-gnu-debuglink="$stage/$program.debug" \
             "$directory/cmake/$program" "$stage/$program"
         replace_if_changed "$stage/$program.debug" "$2"
     done
-    (cd "$stage" && sha256sum vxcd vxc THIRD-PARTY-NOTICES >SHA256SUMS)
+    (cd "$stage" && sha256sum vxcd vxc THIRD-PARTY-NOTICES sbom.cdx.json >SHA256SUMS)
     # VERSION comes last: the Maven build takes it as the sign of a complete directory.
-    for file in vxcd vxc THIRD-PARTY-NOTICES SHA256SUMS VERSION; do
+    for file in vxcd vxc THIRD-PARTY-NOTICES sbom.cdx.json SHA256SUMS VERSION; do
         replace_if_changed "$stage/$file" "$1"
     done
     rm -r "$stage"

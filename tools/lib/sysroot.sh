@@ -32,6 +32,25 @@ sysroot() (
     echo "$request" >"$directory/.request"
 )
 
+# sysroot_is_stale DIR: it was last compared with the mirror more than a day ago.
+sysroot_is_stale() {
+    [ -n "$(find "$1/.request" -mtime +0)" ]
+}
+
+# sysroot_update DIR CODENAME ARCHITECTURE PACKAGE…: replaces DIR if the mirror has other versions of its packages.
+# A failure leaves DIR unchanged.
+sysroot_update() (
+    current=$1
+    shift
+    rm -rf "$current.new"
+    sysroot "$current.new" "$@" || exit
+    if cmp -s "$current/.packages" "$current.new/.packages"; then
+        rm -rf "$current.new" && touch "$current/.request"
+    else
+        rm -rf "$current" && mv "$current.new" "$current"
+    fi
+)
+
 sysroot_configure_apt() {
     mkdir -p "$state/lists/partial" "$state/cache/archives/partial" "$state/empty" "$state/sources" || return 1
     : >"$state/status"
@@ -42,7 +61,7 @@ Pin: release o=Debian,n=/^$codename(-updates|-security)?\$/
 Pin-Priority: 500
 
 Package: *
-Pin: version *
+Pin: release *
 Pin-Priority: -1
 TEXT
     # The machine's settings without its hooks, which act on the system's apt state.

@@ -40,7 +40,7 @@ stage_dynamic() (
 
 build_java() {
     if can_build_static; then
-        "$root/tools/package" --no-install --quick static || die 1 "the build of the static programs failed"
+        "$root/tools/package" ${no_install:+--no-install} --quick static || die 1 "the build of the static programs failed"
         build_release
         programs=static
     else

@@ -32,7 +32,7 @@
         </condition>
       </fail>
       <copy todir="${project.build.outputDirectory}/${resources}/@{arch}">
-        <fileset dir="${programs}/@{arch}" includes="${program} SHA256SUMS THIRD-PARTY-NOTICES"/>
+        <fileset dir="${programs}/@{arch}" includes="${program} SHA256SUMS THIRD-PARTY-NOTICES sbom.cdx.json"/>
       </copy>
     </sequential>
   </macrodef>

@@ -1,6 +1,7 @@
 #!/bin/bash
 # image.sh [full]: the build of the container image, which containers.sh runs.
-# With "full", the image has both architectures, and otherwise only this machine's.
+# With "full", the image has both architectures and is scanned, which needs micromamba; otherwise it has only this
+# machine's.
 if [ "${IMAGE_INSIDE:-}" != yes ]; then
     IMAGE_INSIDE=yes exec unshare --mount "$0" "$@"
 fi
@@ -28,6 +29,15 @@ unpack() {
         skopeo inspect --config "oci:$1:image" >"$image_config" && umoci raw unpack --image "$1:image" "$image_root"
 }
 
+# scan SOURCE: the Debian packages that Syft finds, if it also recognizes the release, as its advisories require.
+scan() {
+    SYFT_CHECK_FOR_APP_UPDATE=false XDG_CACHE_HOME=$work "$work/syft/bin/syft" scan --quiet --output syft-json "$1" |
+        jq -r 'select(.distro.id == "debian" and (.distro.versionID | test("^1[23]$"))) |
+            .artifacts[] | select(.type == "deb") | "\(.name) \(.version)"' | sort
+}
+
+mkdir dpkg
+[ "${1:-}" != full ] || check 'conda-forge provides Syft' micromamba create -y -q -p "$work/syft" -c conda-forge syft
 pairs='amd64:x86_64 arm64:aarch64' platforms='linux/amd64 linux/arm64' foreign=''
 if [ "${1:-}" != full ]; then
     pairs=$(dpkg --print-architecture):$(uname -m) platforms=linux/$(dpkg --print-architecture)
@@ -48,12 +58,23 @@ for pair in $pairs; do
         '"\(.architecture) \(.config.User) \(.config.Labels["org.opencontainers.image.version"])"' "$image_config")"
     equal "$architecture: its only programs are the static ones" "$(cd "$programs" && sha256sum vxc vxcd)" \
         "$(find "$image_root" -type f -perm /111 -printf '%f\n' | sort | (cd "$image_root/usr/bin" && xargs sha256sum))"
-    for file in "$programs/THIRD-PARTY-NOTICES" "$repository"/LICENSE-*; do
+    for file in "$programs"/{THIRD-PARTY-NOTICES,sbom.cdx.json} "$repository"/LICENSE-*; do
         check "$architecture: it has ${file##*/}" cmp "$file" "$image_root/usr/share/doc/vertx-cluster/${file##*/}"
     done
+    libraries=$(jq -r '.components[] | select(.purl // "" | startswith("pkg:deb/")) | "\(.name) \(.version)"' \
+        "$programs/sbom.cdx.json" | sort)
+    cat "$image_root"/var/lib/dpkg/status.d/* | sed '1!s/^Package:/\n&/' >"$work/dpkg/status"
+    equal "$architecture: its package database has the Debian libraries" "$libraries" \
+        "$(dpkg-query --admindir "$work/dpkg" --show 2>/dev/null | tr '\t' ' ' | sort)"
+    check "$architecture: it contains no path of the checkout" \
+        "$repository/tests/integration/install/build_paths" "$repository" "$image_root" "$image_config"
     archive=image/vertx-cluster-$image_version-$architecture.tar
     equal "$architecture: the archive has the same image" "$(jq -cS '.rootfs, .config' "$image_config")" \
         "$(skopeo inspect --config "docker-archive:$archive:vertx-cluster:$image_version" | jq -cS '.rootfs, .config')"
+    if [ "${1:-}" = full ]; then
+        equal "$architecture: a scanner finds the libraries in the image" "$libraries" "$(scan "docker-archive:$archive")"
+        equal "$architecture: and in the SBOM" "$libraries" "$(scan "sbom:$programs/sbom.cdx.json")"
+    fi
     [ "$architecture" = "$(dpkg --print-architecture)" ] || foreign=$pair
 done
 

@@ -37,20 +37,28 @@ fails_with() { # TEXT COMMAND…
 for a in "$static"/*; do
     a=${a##*/}
     notices=$static/$a/THIRD-PARTY-NOTICES
-    equal "$a: the checksums match" 'vxcd: OK vxc: OK THIRD-PARTY-NOTICES: OK' \
+    equal "$a: the checksums match" 'vxcd: OK vxc: OK THIRD-PARTY-NOTICES: OK sbom.cdx.json: OK' \
         "$(cd "$static/$a" && sha256sum -c SHA256SUMS | paste -sd' ')"
     for program in vxcd vxc; do
         elf=$(readelf -W --file-header --program-headers --sections --dynamic "$static/$a/$program")
         check "$a: $program is position-independent" grep -q 'FLAGS_1.*PIE' <<<"$elf"
         equal "$a: $program has no loader, shared libraries or symbols" '' \
             "$(grep -E 'INTERP|NEEDED|\.symtab|\.debug_' <<<"$elf")"
+        check "$a: $program has a build id" grep -q 'Build ID' <(readelf -n "$static/$a/$program")
         equal "$a: the debug symbols belong to $program" "$(readelf -n "$static/$a/$program" | grep 'Build ID')" \
             "$(readelf -n "$debug/$a/$program.debug" 2>/dev/null | grep 'Build ID')"
     done
     for package in libc6-dev libssl-dev libevent-dev libedit-dev uthash-dev; do
         read -r _ _ source version < <(grep "^$package " "$top/build/static/$a/sysroot/.packages")
         check "$a: the notices have $source $version" grep -qxF "$source $version ($package)" "$notices"
+        equal "$a: so has the SBOM" "$version" \
+            "$(jq -r --arg name "$source" '.components[] | select(.name == $name).version' "$static/$a/sbom.cdx.json")"
     done
+    equal "$a: the SBOM has the libraries that the build compiles" \
+        'pkg:github/cowsql/raft@v0.22.1 pkg:github/lmdb/lmdb@LMDB_0.9.31' \
+        "$(jq -r '.components[].purl' "$static/$a/sbom.cdx.json" | grep '^pkg:github/' | xargs)"
+    check "$a: no file contains a path of the checkout" \
+        "$top/tests/integration/install/build_paths" "$top" "$static/$a" "$debug/$a"
     for text in 'apt-get source glibc=' 'libraft     0.22.1' 'LMDB        0.9.31' \
         'Version 2.1, February 1999' 'OpenLDAP Public License'; do
         check "$a: the notices contain '$text'" grep -qF "$text" "$notices"
@@ -60,8 +68,10 @@ equal 'VERSION is the version of the programs' "vxcd $(cat "$static/$arch/VERSIO
     "$("$static/$arch/vxcd" --version | cut -d' ' -f1,2)"
 
 notices_with() { # ARCHIVE: as if vxcd had taken a member from it
-    { echo "$1(member.o)" && cat "$top/build/static/$arch/cmake/vxcd.map" && echo "LOAD $1"; } >vxcd.map
-    "$top/tools/packaging/static/notices" 1 "$top/build/static/$arch/sysroot" vxcd.map
+    local map=$top/build/static/$arch/cmake/vxcd.map line
+    line=$(grep -m 1 -F '/libc.a(' "$map")
+    { cat "$map" && echo "${line%%/*}$1(member.o):(.text)"; } >vxcd.map
+    "$top/tools/packaging/static/contents" "$top/build/static/$arch/sysroot" vxcd.map
 }
 check 'an archive of a package without a notice fails the build' fails_with 'source package libxcrypt' \
     notices_with "$top/build/static/$arch/sysroot/usr/lib/$arch-linux-gnu/libcrypt.a"
@@ -210,11 +220,12 @@ equal 'the node has mapped no shared object' '' "$(grep '\.so' "/proc/$node/maps
 # The control: a copy of vxc in which one constructor returns at once loads the modules. Whether it then crashes
 # depends on the two versions of glibc, so the check is that it opens them.
 disable() { # FUNCTION
-    local address instruction='\xc3'
+    local address offset start instruction='\xc3'
     [ "$arch" = x86_64 ] || instruction='\xc0\x03\x5f\xd6'
     address=$(nm "$debug/$arch/vxc.debug" | awk -v name="$1" '$3 == name { print $1 }')
+    read -r offset start < <(readelf -lW "$static/$arch/vxc" | awk '$1 == "LOAD" && / R E / { print $2, $3 }')
     install -m 755 "$static/$arch/vxc" "$jail/vxc"
-    printf '%b' "$instruction" | dd of="$jail/vxc" bs=1 seek=$((16#$address)) conv=notrunc status=none
+    printf '%b' "$instruction" | dd of="$jail/vxc" bs=1 seek=$((16#$address - start + offset)) conv=notrunc status=none
 }
 opens_module() { # PATTERN
     (ulimit -c 0 && strace -f -z -e trace=openat -o calls "${jailed[@]}" /vxc -e in-dns.test:7400 \

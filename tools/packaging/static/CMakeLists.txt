@@ -30,12 +30,10 @@ vxc_static_part(stack PROGRAMS vxcd vxc WRAP backtrace_symbols_fd)
 vxc_static_part(locale PROGRAMS vxc WRAP __open_nocancel EMBED CTYPE_FILE=locale/C.utf8/LC_CTYPE)
 vxc_static_part(terminfo PROGRAMS vxc WRAP tgetent EMBED XTERM_FILE=terminfo/x/xterm DUMB_FILE=terminfo/d/dumb)
 
-# Packed relocations make the jar that holds vxcd smaller. Before binutils 2.43, the arm64 linker ignores the option.
+# Packed relocations make the jar that holds vxcd smaller.
 foreach(program vxcd vxc)
     target_link_options(${program} PRIVATE -static-pie
-        -B${CMAKE_SYSROOT}/usr/lib/gcc/${VXC_STATIC_TRIPLET}/${VXC_STATIC_GCC}
-        -B${CMAKE_SYSROOT}/usr/lib/${VXC_STATIC_TRIPLET}
-        LINKER:--gc-sections LINKER:-z,pack-relative-relocs LINKER:--build-id LINKER:-Map=${program}.map)
+        LINKER:--gc-sections LINKER:-z,pack-relative-relocs LINKER:-Map=${program}.map)
 endforeach()
 
 # That jar holds two architectures, and must stay small. vxcd serves no client request with this code.
