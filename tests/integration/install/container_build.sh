@@ -50,6 +50,7 @@ exits_with "the manual's command builds" 0 'portable, native x86_64, native aarc
 for architecture in x86_64 aarch64; do
     check "the $architecture programs are complete" env -C "$out/static/$architecture" sha256sum -c SHA256SUMS
 done
+check 'no artifact contains a path of the build' "$repository/tests/integration/install/build_paths" /source "$out"
 check 'the package has the server' grep bin/vxcd <(dpkg-deb -c "$out/vertx-cluster_${version}_"*.deb)
 check 'so does the tarball' grep bin/vxcd <(tar -tf "$out/vertx-cluster-$version-linux-"*.tar.gz)
 check 'the image loads' engine load -i "$out/image/vertx-cluster-$version-amd64.tar"

@@ -23,6 +23,29 @@ check 'and a tarball, whose programs run where it is unpacked' eval "
 check 'the tarball carries the LGPL' compgen -G "$work/vertx-cluster-*/share/doc/vertx-cluster/licenses/LGPL-3.0.txt"
 equal 'the tarball has nothing below etc' '' "$(tar -tzf "$packages"/*.tar.gz | grep /etc/)"
 check 'lintian has nothing to say' lintian --fail-on error,warning "$packages"/*.deb
+check 'no package contains a path of the checkout' \
+    "$repository/tests/integration/install/build_paths" "$repository" "$packages"
+
+# ---- debug symbols ----
+
+for file in "$packages"/{vertx-cluster,libvxc1}_*.deb "$packages"/debug/*.deb; do
+    quiet dpkg-deb -x "$file" "$work/unpacked"
+done
+while read -r pattern function source; do
+    file=$(compgen -G "$work/unpacked/usr/$pattern")
+    symbols=$work/unpacked/usr/lib/debug/.build-id/$(readelf -n "$file" | sed -n 's|.*Build ID: \(..\)|\1/|p').debug
+    check "the symbols with the build id of ${file##*/} resolve an address" grep "^/usr/src/vertx-cluster/$source" \
+        <(addr2line -ie "$symbols" "$(nm "$symbols" | awk -v name="$function" '$3 == name { print $1 }')")
+done <<'END'
+bin/vxcd main tools/vxcd/
+bin/vxc main tools/vxc/
+lib/*/libvxc.so.*.* vxc_node_stop src/node/
+lib/*/libvxc-client.so.*.* vxc_client_timeout_ms src/client/
+END
+DEB_BUILD_OPTIONS=noautodbgsym "$repository/tools/package" --build "$VXC_BIN" --out "$work/no-symbols" --no-install \
+    >"$work/no-symbols.log" 2>&1
+equal 'without the symbols, tools/package fails and writes no package' '1 ' "$? $(compgen -G "$work/no-symbols/*.deb")"
+check 'it names the program' grep 'lacks the symbols of /usr/bin/vxc' "$work/no-symbols.log"
 
 # The release before: the same programs with a lower number.
 mkdir "$work/older"
