@@ -30,6 +30,9 @@
  * unresponsive server after about 2 s if it knows another one. A learned address is used only if it
  * belongs to the same cluster as the configured endpoints.
  *
+ * Servers: the cluster must run release 0.5.0 or later, with state format 7 or later. Otherwise the
+ * client sends no request, and calls fail with VXC_ENOTPRIMARY at their deadline.
+ *
  * Sites: the client follows a switchover or a site failover in the same way. A site failover starts
  * a new epoch and expires all sessions. The client never uses a node in a lower epoch than one it
  * has seen, not even for stale reads.
@@ -240,12 +243,11 @@ enum vxc_request_flags {
     VXC_REQUEST_STREAM = 8,
     /* For scans, lists of objects or addresses, and VXC_CALL_LOCK_SEARCH: `key` is a prefix of the
      * wanted keys or names. A page can be empty and still have a successor. Check the rows too:
-     * servers before 0.5.0 ignore the prefix, and later ones a part of a long one. */
+     * the server compares only the start of a long prefix. */
     VXC_REQUEST_PREFIX = 16
 };
 
-/* As ttl_ms: the entry keeps its expiry time, and a new entry has none. Below state format 7, the
- * write fails with VXC_EINVAL. */
+/* As ttl_ms: the entry keeps its expiry time, and a new entry has none. */
 #define VXC_TTL_KEEP (UINT64_C(1) << 63)
 
 enum vxc_lock_selection { VXC_LOCKS_HELD = 1, VXC_LOCKS_AWAITED = 2 };
@@ -267,8 +269,7 @@ enum vxc_rows_what {
     VXC_ROWS_VALUES = 2,
     VXC_ROWS_ENTRIES = 3,
     /* Maps only: each value is prefixed with its expiry time, 8 bytes little-endian, in
-     * milliseconds of cluster time (cluster_time_ms of VXC_CALL_STATUS); 0 = no TTL. Older servers
-     * reject it with VXC_EINVAL. */
+     * milliseconds of cluster time (cluster_time_ms of VXC_CALL_STATUS); 0 = no TTL. */
     VXC_ROWS_TIMED_ENTRIES = 4
 };
 
@@ -293,7 +294,7 @@ enum vxc_condition {
 };
 
 /* VXC_CALL_LOCK_GET with VXC_IF_EQUAL is true if the lock `name` is held, by any session, with the
- * fencing token in `number`. Below state format 6, the transaction fails with VXC_EUNSUPPORTED. */
+ * fencing token in `number`. */
 struct vxc_condition_on {
     int target;    /* VXC_CALL_MAP_GET, _SET_CONTAINS, _COUNTER_GET or _LOCK_GET */
     int condition; /* enum vxc_condition */
@@ -426,8 +427,8 @@ struct vxc_member_record {
 
 /* Further fields of the same row as vxc_member_record. */
 struct vxc_member_site_record {
-    struct vxc_bytes site; /* empty if the responding node runs a release without sites */
-    int64_t lag_ms;        /* upper bound of the replication lag; -1 = unknown */
+    struct vxc_bytes site;
+    int64_t lag_ms; /* upper bound of the replication lag; -1 = unknown */
 };
 
 struct vxc_failover_record {

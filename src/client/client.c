@@ -859,6 +859,9 @@ static enum vxc_failure_cause failure_cause(const struct vxc_client *client, int
     if (code == VXC_EDENIED || client->denial.until_ms != 0) {
         return denial_cause(client);
     }
+    if (vxc_core_found_unsupported_server(client->core)) {
+        return VXC_FAILURE_UNSUPPORTED;
+    }
     if (vxc_core_primary_is_unreachable(client->core, &redirect)) {
         return VXC_FAILURE_REDIRECT;
     }

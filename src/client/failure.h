@@ -11,6 +11,7 @@ enum vxc_failure_cause {
     VXC_FAILURE_HANDSHAKE,   /* a server responded, but the TLS or protocol handshake failed */
     VXC_FAILURE_DISCOVERING, /* the server has not joined a cluster yet */
     VXC_FAILURE_REDIRECT,    /* a follower redirects to an unreachable primary */
+    VXC_FAILURE_UNSUPPORTED, /* the servers must be upgraded */
     VXC_FAILURE_CREDENTIALS, /* the credentials are missing, unusable or rejected */
     VXC_FAILURE_OPERATOR,    /* the request requires an operator */
     VXC_FAILURE_NAMESPACE,   /* the user lacks a permission in the namespace */

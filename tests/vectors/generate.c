@@ -283,6 +283,7 @@ static void seed_talk(const char *root, const struct vector *v)
         return;
     }
     hello.hello_reply.version = 1;
+    hello.hello_reply.features = 4096; /* ordered writes, which the client requires */
     hello.hello_reply.primary = true;
     session.session_reply.session = 42;
     session.session_reply.secret = vxc_slice_of_string("0123456789abcdef");

@@ -3,9 +3,8 @@
  * The client has no connection, and calls fail immediately with the reason. It retries when the
  * delay is over, or as soon as a credential file changes; calls wait for that attempt.
  *
- * Servers of earlier releases keep such a connection open and answer each request with EDENIED, as
- * they do for a missing permission. So EDENIED replaces the connection only if the files have
- * changed.
+ * A request that lacks a permission fails with EDENIED on an open connection. That replaces the
+ * connection only if the files have changed.
  */
 #include "client/client_internal.h"
 
@@ -93,9 +92,6 @@ void vxc_auth_backoff_on_input(struct vxc_client *client)
      * that still serves other calls. */
     if (vxc_core_take_access_denied_flag(client->core) && vxc_identity_has_changed(client) &&
         (client->token_path == NULL || vxc_token_file_check(client->token_path, NULL) == 0)) {
-        if (!vxc_core_is_authenticated(client->core)) {
-            vxc_tls_context_note_server_denial(client->tls.context);
-        }
         vxc_core_on_credentials_changed(client->core, vxc_client_now_ms(client));
     }
 }

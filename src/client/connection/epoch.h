@@ -18,12 +18,6 @@ struct vxc_cluster_epoch_table {
     } clusters[VXC_CLIENT_CLUSTERS_MAX]; /* most recently seen first */
 };
 
-/* A release without sites reports epoch 0, which counts as 1. */
-static inline uint64_t vxc_epoch_or_default(uint64_t reported)
-{
-    return reported == 0 ? 1 : reported;
-}
-
 /* Returns 0 for an unknown cluster. */
 uint64_t vxc_epochs_highest(const struct vxc_cluster_epoch_table *epochs,
                             const uint8_t *cluster_id);

@@ -451,7 +451,7 @@ uint64_t vxc_router_epoch(const struct vxc_router *router)
 void vxc_router_note_epoch(struct vxc_router *router, uint64_t epoch)
 {
     /* After a failover, the delays and the redirect describe a cluster that no longer exists. */
-    if (epoch > vxc_epoch_or_default(vxc_router_epoch(router))) {
+    if (epoch > vxc_max_u64(vxc_router_epoch(router), 1)) {
         for (size_t i = 0; i < router->count; i++) {
             router->endpoints[i].due_ms = 0;
         }
@@ -472,8 +472,7 @@ bool vxc_router_last_node_has_old_epoch(const struct vxc_router *router, struct 
     (void)vxc_error_set(err, VXC_ENOTPRIMARY,
                         "no usable node in epoch %" PRIu64 ": %s is in the older epoch %" PRIu64
                         ", from before a site failover; check that the active site is reachable",
-                        vxc_epoch_or_default(vxc_router_epoch(router)), text,
-                        router->outdated_epoch);
+                        vxc_router_epoch(router), text, router->outdated_epoch);
     return true;
 }
 

@@ -509,8 +509,17 @@ bool vxc_core_primary_is_unreachable(const struct vxc_core *core, struct vxc_err
     return text[0] != '\0';
 }
 
+bool vxc_core_found_unsupported_server(const struct vxc_core *core)
+{
+    return core->unsupported_server.code != 0;
+}
+
 bool vxc_core_explain_no_usable_primary(const struct vxc_core *core, struct vxc_error *err)
 {
+    if (vxc_core_found_unsupported_server(core)) {
+        *err = core->unsupported_server;
+        return true;
+    }
     return vxc_core_primary_is_unreachable(core, err) ||
            (core->options.router != NULL &&
             vxc_router_last_node_has_old_epoch(core->options.router, err));

@@ -18,11 +18,12 @@
  * retried elsewhere, sequenced or not. So are sequenced requests whose outcome the server does not
  * know.
  *
- * The hello reply must show an acceptable cluster id and epoch before anything else is sent. The
- * sequenced requests at the front of the list then follow a resume without waiting for its reply.
+ * Before anything else is sent, the hello reply must show an acceptable cluster id and epoch, and
+ * that the server keeps writes in order. The sequenced requests at the front of the list then
+ * follow a resume without waiting for its reply.
  *
- * A queued acquire does not count as in flight, and holds back the floor only before state format
- * 6. After a disconnect it is resent and keeps its position in the lock's queue.
+ * A queued acquire neither counts as in flight nor holds back the floor. After a disconnect it is
+ * resent and keeps its position in the lock's queue.
  */
 #ifndef VXC_CLIENT_CORE_CORE_H
 #define VXC_CLIENT_CORE_CORE_H
@@ -144,7 +145,7 @@ int vxc_core_set_token(struct vxc_core *core, struct vxc_slice token);
 struct vxc_slice vxc_core_token(const struct vxc_core *core);
 /* Forgets earlier refusals, and drops an open connection once no needed response is outstanding. */
 void vxc_core_on_credentials_changed(struct vxc_core *core, uint64_t now_ms);
-/* Whether the server has confirmed the credential. Earlier releases never do. */
+/* Whether the server has confirmed the credential. */
 bool vxc_core_is_authenticated(const struct vxc_core *core);
 /* Whether any response has been VXC_EDENIED since the last call. */
 bool vxc_core_take_access_denied_flag(struct vxc_core *core);
@@ -229,7 +230,10 @@ const char *vxc_core_primary_address(const struct vxc_core *core);
 const char *vxc_core_disconnect_reason(const struct vxc_core *core);
 /* Sets VXC_ENOTPRIMARY and returns true if a node names a primary that cannot be reached. */
 bool vxc_core_primary_is_unreachable(const struct vxc_core *core, struct vxc_error *err);
-/* Like vxc_core_primary_is_unreachable(), but also true if only nodes in an older epoch respond. */
+/* Whether a node was refused for not keeping writes in order, and no other was found since. */
+bool vxc_core_found_unsupported_server(const struct vxc_core *core);
+/* Like vxc_core_primary_is_unreachable(), but also true if the nodes that respond are not supported
+ * or are in an older epoch. */
 bool vxc_core_explain_no_usable_primary(const struct vxc_core *core, struct vxc_error *err);
 /* Whether any request, or the session, needs the primary. */
 bool vxc_core_needs_primary(const struct vxc_core *core);

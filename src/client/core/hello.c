@@ -63,16 +63,30 @@ static struct vxc_server server_of(const struct vxc_msg_hello_reply *h)
     return server;
 }
 
-static void note_features(struct vxc_core *core, const struct vxc_msg_hello_reply *h)
-{
-    core->has_shared_locks = (h->features & FEATURE_SHARED_LOCKS) != 0;
-    core->preserves_order = (h->features & FEATURE_ORDER) != 0;
-    core->levels = h->levels;
-}
-
 unsigned vxc_core_permission_levels(const struct vxc_core *core)
 {
     return core->levels;
+}
+
+/* Refuses a node that would not keep writes in order. The client retries as if the node were not
+ * the primary, because a new cluster of release 0.5.0 also withholds the feature for a moment. A
+ * node without a cluster id has no state yet, and serves no write on this connection. */
+static int require_write_order(struct vxc_core *core, const struct vxc_server *server,
+                               uint64_t features, struct vxc_error *err)
+{
+    if ((features & FEATURE_ORDER) != 0) {
+        core->unsupported_server.code = 0;
+        return 0;
+    }
+    if (!server->primary && !vxc_cluster_id_is_set(server->cluster_id)) {
+        return 0;
+    }
+    (void)vxc_error_set(&core->unsupported_server, VXC_ENOTPRIMARY,
+                        "node %llu (release %s) is not supported, because its cluster has a state "
+                        "format below 7: upgrade all servers to release 0.5.0 or later, remove "
+                        "--state-format, and start every member",
+                        (unsigned long long)server->node_id, server->version);
+    return vxc_error_set(err, VXC_ENOTPRIMARY, "%s", core->unsupported_server.text);
 }
 
 /* No information from the node is used unless these checks succeed. */
@@ -81,10 +95,13 @@ static int accept_node(struct vxc_core *core, const struct vxc_msg_hello_reply *
 {
     const struct vxc_server server = server_of(h);
     struct vxc_router *router = core->options.router;
+    int rv = require_write_order(core, &server, h->features, err);
 
+    if (rv != 0) {
+        return rv;
+    }
     if (router != NULL) {
-        const int rv = vxc_router_accept_cluster_and_epoch(router, server.cluster_id,
-                                                           vxc_epoch_or_default(h->epoch), err);
+        rv = vxc_router_accept_cluster_and_epoch(router, server.cluster_id, h->epoch, err);
         if (rv != 0) {
             return rv;
         }
@@ -93,8 +110,8 @@ static int accept_node(struct vxc_core *core, const struct vxc_msg_hello_reply *
         core->provisional = !h->primary && !vxc_cluster_id_is_set(server.cluster_id);
     }
     core->server = server;
-    core->reported_epoch = h->epoch;
-    note_features(core, h);
+    core->epoch = h->epoch;
+    core->levels = h->levels;
     vxc_core_note_primary(core, h->primary ? vxc_slice(NULL, 0) : h->primary_address);
     return 0;
 }
@@ -201,7 +218,7 @@ int vxc_core_on_hello_reply(struct vxc_core *core, const struct vxc_message *m, 
         return vxc_core_on_credential_refused(core, h->refusal, now_ms, err);
     }
     core->refused_ms = 0;
-    core->authenticated = h->user.size > 0;
+    core->authenticated = true;
     if (must_keep_searching_for_primary(core)) {
         if (!must_request_members_from_follower(core)) {
             return vxc_core_redirect(core, err);
@@ -221,7 +238,6 @@ int vxc_core_on_hello_event(struct vxc_core *core, const struct vxc_message *m, 
 {
     int rv;
 
-    note_features(core, &m->hello_reply);
     if (core->state != VXC_CORE_READY || core->leaving) {
         return 0; /* a hello reply will follow */
     }
@@ -236,7 +252,7 @@ int vxc_core_on_hello_event(struct vxc_core *core, const struct vxc_message *m, 
 
 uint64_t vxc_core_epoch(const struct vxc_core *core)
 {
-    return vxc_epoch_or_default(core->reported_epoch);
+    return core->epoch;
 }
 
 bool vxc_core_is_epoch_superseded(const struct vxc_core *core, uint64_t epoch)

@@ -179,10 +179,6 @@ static void on_reply(struct vxc_core *core, const struct vxc_frame *frame,
         reply.code = p->can_time_out ? VXC_ETIMEOUT : VXC_ECANCELED;
         reply.message = "the lock request was canceled";
     }
-    if (!core->has_shared_locks) { /* below state format 6 */
-        vxc_payload_translate_old_lock_error(p->kind, vxc_slice(p->payload, p->payload_size),
-                                             &reply);
-    }
     if (reply.code == VXC_ETIMEOUT && p->kind == VXC_KIND_LOCK_ACQUIRE) {
         /* A retry after the wait expired gets the same result as the timeout event. */
         reply = (struct vxc_reply){.message = "timed out waiting for the lock"};
@@ -196,9 +192,6 @@ static void on_reply(struct vxc_core *core, const struct vxc_frame *frame,
         vxc_window_on_response(&core->window, p, frame->size, now_ms);
         if (core->silent_count > 0) {
             vxc_core_reset_silence_backoff_if_fast(core, p, now_ms);
-        }
-        if (core->send.is_stopped) {
-            vxc_send_queue_fail_overtaken_writes(core, p);
         }
         advance_seen_index(&core->session, p, reply.index);
         /* this node serves stale reads */
@@ -314,7 +307,7 @@ static void on_members(struct vxc_core *core, const struct vxc_message *m)
     size_t count = 0;
 
     if (m->kind != VXC_KIND_PAGE_REPLY || core->options.on_members == NULL) {
-        return; /* an older server has no list */
+        return; /* after an error, the next periodic request suffices */
     }
     while (count < VXC_CLIENT_LEARNED_MAX && vxc_list_next_pair(&rows, &id, &record)) {
         struct vxc_message member;

@@ -183,8 +183,7 @@ struct core_send_window {
     struct request_totals pending, sent; /* all requests except queued acquires; those in flight */
     uint64_t read_bytes, write_bytes;    /* the expected size of a response */
     size_t extra_reads;                  /* reads allowed in flight beyond the minimum */
-    size_t writes_since_floor; /* writes sent since the floor was last allowed to advance */
-    uint64_t bytes_max;        /* limit for requests in flight and their responses */
+    uint64_t bytes_max;                  /* limit for requests in flight and their responses */
     /* latest response time, and the response time without queuing */
     uint64_t latency_ms, round_trip_ms;
     uint64_t raised_ms; /* when the round trip time rose sharply; 0 = measured again since */
@@ -219,7 +218,7 @@ struct vxc_core {
     bool stale_read_was_rejected; /* a node has rejected a stale read */
     uint64_t return_ms;           /* earliest time for a stale read to leave a fallback node */
     uint64_t refused_ms;  /* since when followers have refused the credential; 0 = they have not */
-    bool authenticated;   /* the hello reply named the user */
+    bool authenticated;   /* a hello reply has accepted the credential */
     bool denied;          /* see vxc_core_take_access_denied_flag() */
     uint16_t denied_kind; /* see vxc_core_denied_kind() */
     bool changing_credentials; /* the client is reconnecting with a new credential */
@@ -230,15 +229,13 @@ struct vxc_core {
     bool provisional;
     struct core_session session;
     struct vxc_server server;
-    uint64_t reported_epoch; /* from the hello reply; 0 = a release without sites */
-    /* the server has shared locks, and accepts a floor above a queued acquire */
-    bool has_shared_locks;
-    uint8_t levels;       /* the user's permissions in the namespace, from the last hello reply */
-    bool preserves_order; /* the server keeps the session's writes in order */
+    uint64_t epoch;  /* from the last hello reply */
+    uint8_t levels;  /* the user's permissions in the namespace, from the same reply */
     bool has_report; /* a probe has received a hello reply that its parent has not handled yet */
     char primary_address[ADDRESS_SIZE_MAX];
     char busy_text[VXC_ERROR_TEXT_MAX];         /* the reason in the latest "busy" response */
     char disconnect_reason[VXC_ERROR_TEXT_MAX]; /* why the last connection or attempt failed */
+    struct vxc_error unsupported_server; /* why a node was refused; cleared by a supported one */
 
     struct core_lock_waiters waiters;
     struct pending_list pending; /* all requests except the waiters, in order */
@@ -345,7 +342,7 @@ int vxc_core_on_hello_reply(struct vxc_core *core, const struct vxc_message *m, 
                             struct vxc_error *err);
 /* Ends the handshake with a node that is not the primary. Returns VXC_ENOTPRIMARY. */
 int vxc_core_redirect(struct vxc_core *core, struct vxc_error *err);
-/* The node repeats its hello reply as an event when the cluster gets its id or a feature. */
+/* The node repeats its hello reply as an event when the cluster gets its id. */
 int vxc_core_on_hello_event(struct vxc_core *core, const struct vxc_message *m, uint64_t now_ms,
                             struct vxc_error *err);
 /* Whether the client has seen a higher epoch than this one. */
@@ -426,10 +423,6 @@ uint64_t vxc_send_queue_due_ms(const struct vxc_core *core);
 void vxc_send_queue_pipeline_after_resume(struct vxc_core *core, uint64_t now_ms);
 /* Puts a request back into the queue, to be resent after the backoff. */
 void vxc_send_queue_retry(struct vxc_core *core, struct pending_request *p, uint64_t now_ms);
-/* Fails the earlier, refused writes after this one has succeeded, which happens only if the server
- * lacks FEATURE_ORDER. */
-void vxc_send_queue_fail_overtaken_writes(struct vxc_core *core,
-                                          const struct pending_request *write);
 /* Restarts at the front without a backoff, because no earlier attempt can be answered. */
 void vxc_send_queue_restart(struct vxc_core *core);
 
@@ -446,8 +439,6 @@ void vxc_window_remove_sent(struct core_send_window *window, const struct pendin
 uint64_t vxc_window_bytes_in_flight(const struct core_send_window *window);
 /* Whether this request, the next one, must wait for a response. */
 bool vxc_window_is_full(const struct vxc_core *core, const struct pending_request *p);
-/* Whether the next write may carry a higher floor than those in flight. */
-bool vxc_window_may_raise_floor(const struct vxc_core *core);
 /* Resizes the window after a successful response of this many bytes, or after a timeout. */
 void vxc_window_on_response(struct core_send_window *window, const struct pending_request *p,
                             uint64_t size, uint64_t now_ms);

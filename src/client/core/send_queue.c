@@ -24,9 +24,7 @@ static uint64_t current_floor(const struct vxc_core *core)
 {
     const struct pending_request *p = TAILQ_FIRST(&core->waiters.list);
     const uint64_t oldest =
-        p != NULL && (!core->has_shared_locks || VXC_PLANTED(waiter_holds_floor))
-            ? p->sequence
-            : core->session.next_sequence;
+        p != NULL && VXC_PLANTED(waiter_holds_floor) ? p->sequence : core->session.next_sequence;
 
     TAILQ_FOREACH(p, &core->pending, link)
     {
@@ -41,27 +39,22 @@ static uint64_t current_floor(const struct vxc_core *core)
 static int send_next(struct vxc_core *core, uint64_t now_ms)
 {
     struct pending_request *p = core->send.next;
-    struct core_send_window *window = &core->window;
     int rv;
 
     if (core->sent_count == 0) {
         core->in_flight_since_ms = now_ms;
     }
-    if (!p->read && vxc_window_may_raise_floor(core)) {
+    if (!p->read) {
         core->session.floor = current_floor(core);
-        window->writes_since_floor = window->sent.writes;
     }
-    /* A release without sites would ignore the staleness limit, so it gets a linearizable read. */
-    p->flags = p->stale && (core->max_staleness_ms == 0 || core->reported_epoch != 0)
-                   ? VXC_FRAME_REQUEST | VXC_FRAME_STALE
-                   : VXC_FRAME_REQUEST;
+    p->flags = p->stale ? VXC_FRAME_REQUEST | VXC_FRAME_STALE : VXC_FRAME_REQUEST;
     p->request_id = vxc_core_next_request_id(core);
     rv = vxc_core_output_add(core, p, core->session.floor);
     if (rv != 0) {
         return rv;
     }
     vxc_core_set_request_state(core, p, PENDING_SENT);
-    vxc_window_add_sent(window, p, now_ms);
+    vxc_window_add_sent(&core->window, p, now_ms);
     core->send.next = TAILQ_NEXT(p, link);
     return 0;
 }
@@ -195,26 +188,5 @@ void vxc_send_queue_retry(struct vxc_core *core, struct pending_request *p, uint
 
         p->backoffs = (uint8_t)vxc_min_u64(p->backoffs + 1u, UINT8_MAX);
         send->retry_ms = now_ms + vxc_backoff_jitter(delay_ms, vxc_core_random(core));
-    }
-}
-
-/* A write whose earlier attempt may have been applied is still retried, to learn its outcome. */
-void vxc_send_queue_fail_overtaken_writes(struct vxc_core *core,
-                                          const struct pending_request *write)
-{
-    struct pending_request *next;
-
-    if (core->preserves_order || write->sequence == 0) {
-        return;
-    }
-    for (struct pending_request *p = TAILQ_FIRST(&core->pending); p != write; p = next) {
-        next = TAILQ_NEXT(p, link);
-        if (p->sequence != 0 && !p->internal && !vxc_core_may_have_executed(p) &&
-            !VXC_PLANTED(overtaken_write_is_resent)) {
-            vxc_core_fail_request(
-                core, p, VXC_EBUSY,
-                "the server was busy and has since accepted a later write, so a retry "
-                "would change their order; this write had no effect");
-        }
     }
 }

@@ -287,8 +287,7 @@ static int on_session_refused(struct vxc_core *core, const struct vxc_message *m
         return vxc_core_error_not_primary(core, err);
     }
     if (reply.code == VXC_EDENIED && core->session.id != 0 && core->session.on_done == NULL) {
-        /* Earlier releases report failed authentication only here. The session itself may be
-         * intact. */
+        /* The user may regain access before the session expires. */
         core->searching = false;
         return vxc_error_set(err, VXC_EDENIED, "%s", reply.message);
     }

@@ -77,7 +77,7 @@ void vxc_core_on_pong(struct vxc_core *core, uint64_t now_ms)
 }
 
 /* While data arrives instead of a pong or the response to a resume, the server still needs traffic
- * from the client. Every release accepts a pong for that, and does not respond. */
+ * from the client. The server accepts a pong for that, and does not respond. */
 static uint64_t keepalive_due_ms(const struct vxc_core *core)
 {
     if (core->session.id == 0 || !(core->awaits_pong || core->state == VXC_CORE_SESSION) ||

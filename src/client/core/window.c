@@ -74,7 +74,6 @@ void vxc_window_add_sent(struct core_send_window *w, struct pending_request *p, 
 {
     p->earlier_reads = w->sent.data_reads;
     request_totals_add(&w->sent, p);
-    w->writes_since_floor += !p->read;
     p->window_bytes = vxc_window_bytes_in_flight(w);
     p->written_ms = now_ms;
 }
@@ -91,22 +90,10 @@ uint64_t vxc_window_bytes_in_flight(const struct core_send_window *w)
 
 /* ---- the limits ---- */
 
-/* A server without FEATURE_ORDER could refuse one write because its response cache is full, and
- * accept the next because a higher floor frees that cache. With equal floors, it refuses both. */
-bool vxc_window_may_raise_floor(const struct vxc_core *core)
+static bool fills_response_cache(const struct core_send_window *w)
 {
-    return core->preserves_order || core->window.sent.writes == 0 ||
-           VXC_PLANTED(floor_raised_in_flight);
-}
-
-static bool fills_response_cache(const struct vxc_core *core)
-{
-    const struct core_send_window *w = &core->window;
-    const uint64_t count =
-        vxc_window_may_raise_floor(core) ? w->sent.writes : w->writes_since_floor;
-
-    return count >= VXC_SESSION_REPLIES_MAX ||
-           count * w->write_bytes >= VXC_SESSION_REPLY_BYTES_MAX;
+    return w->sent.writes >= VXC_SESSION_REPLIES_MAX ||
+           w->sent.writes * w->write_bytes >= VXC_SESSION_REPLY_BYTES_MAX;
 }
 
 /* Reads in flight are also limited by count, because their responses may be much larger than
@@ -138,7 +125,7 @@ bool vxc_window_is_full(const struct vxc_core *core, const struct pending_reques
     }
     return !VXC_PLANTED(window_unlimited) &&
            (vxc_window_bytes_in_flight(&core->window) >= effective_window_bytes(&core->window) ||
-            (p->sequence != 0 && fills_response_cache(core)) ||
+            (p->sequence != 0 && fills_response_cache(&core->window)) ||
             (p->read && p->accesses_data && has_reached_read_limit(&core->window)));
 }
 

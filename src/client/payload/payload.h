@@ -27,11 +27,6 @@ bool vxc_operation_is_read(int operation);
  * retry. */
 bool vxc_operation_is_membership_change(int operation);
 
-/* For a reply from a release before 0.4.0, which reports a condition on a lock as invalid: changes
- * that error to VXC_EUNSUPPORTED. `kind` and `payload` are those of the request. */
-void vxc_payload_translate_old_lock_error(uint16_t kind, struct vxc_slice payload,
-                                          struct vxc_reply *reply);
-
 /* Decodes the reply to any request. A message that is not a reply yields the code VXC_EPROTO. */
 void vxc_payload_read_reply(uint16_t kind, struct vxc_slice payload, struct vxc_reply *reply,
                             struct vxc_error *err);
@@ -67,7 +62,7 @@ static inline bool vxc_bytes_equal(struct vxc_bytes a, struct vxc_bytes b)
 }
 
 /* Limits a scan or list to the keys or names with a prefix. The caller still filters the rows: a
- * server compares only the start of a long prefix, and one before 0.5.0 ignores it. */
+ * server compares only the start of a long prefix. */
 static inline void vxc_request_set_prefix(struct vxc_request *request, struct vxc_slice prefix)
 {
     if (prefix.size > 0) {

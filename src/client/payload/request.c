@@ -283,19 +283,3 @@ int vxc_payload_write(const struct vxc_request *request, struct vxc_buffer *out,
 {
     return vxc_payload_write_zero_copy(request, out, NULL, NULL, err);
 }
-
-void vxc_payload_translate_old_lock_error(uint16_t kind, struct vxc_slice payload,
-                                          struct vxc_reply *reply)
-{
-    if (reply->code != VXC_EINVAL || kind != VXC_KIND_TRANSACTION) {
-        return;
-    }
-    struct vxc_message m;
-
-    if (vxc_message_decode(kind, payload, &m) == 0 &&
-        vxc_transaction_has_lock_condition(&m.transaction)) {
-        reply->code = VXC_EUNSUPPORTED;
-        reply->message = "a condition on a lock needs state format 6: upgrade all members to "
-                         "release 0.4.0 or later (see vxc status)";
-    }
-}

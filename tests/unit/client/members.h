@@ -78,6 +78,7 @@ static inline struct vxc_message member_hello(const struct world *w, const struc
     return (struct vxc_message){
         .kind = VXC_KIND_HELLO_REPLY,
         .hello_reply = {
+            .features = 4096, /* ordered writes */
             .node_id = (uint64_t)(member - w->members) + 1,
             .cluster_id = vxc_slice_of_string(member->lacks_cluster_id ? "" : "0123456789abcdef"),
             .primary = member->primary == member,

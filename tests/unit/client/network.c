@@ -126,7 +126,8 @@ static void send_hello_reply(const struct link *link, uint32_t id)
     char address[ADDRESS_SIZE];
     const struct vxc_message m = {
         .kind = VXC_KIND_HELLO_REPLY,
-        .hello_reply = {.node_id = link->node,
+        .hello_reply = {.features = 4096, /* ordered writes */
+                        .node_id = link->node,
                         .cluster_id = vxc_slice(cluster_id, sizeof cluster_id),
                         .primary = link->node == network.primary,
                         .primary_address = vxc_slice_of_string(

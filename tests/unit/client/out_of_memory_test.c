@@ -49,6 +49,7 @@ static void make_answers(struct world *w)
     struct vxc_message m = {.kind = VXC_KIND_HELLO_REPLY};
 
     m.hello_reply.version = 1;
+    m.hello_reply.features = 4096; /* ordered writes */
     m.hello_reply.primary = true;
     make_answer(&w->hello, &m);
     memset(&m, 0, sizeof m);

@@ -15,7 +15,8 @@
 
 #include <cmocka.h>
 
-#define NOTICES_MAX 64
+#define NOTICES_MAX        64
+#define PEER_FEATURE_ORDER 4096u /* the client refuses a server without it */
 
 struct peer {
     struct vxc_core *core;
@@ -186,6 +187,7 @@ static inline int peer_hello_of(struct peer *p, uint64_t node_id, bool primary,
     assert_int_equal(frame.kind, VXC_KIND_HELLO);
     m = (struct vxc_message){.kind = VXC_KIND_HELLO_REPLY};
     m.hello_reply.version = 1;
+    m.hello_reply.features = PEER_FEATURE_ORDER;
     m.hello_reply.node_id = node_id;
     m.hello_reply.server_version = vxc_slice_of_string("0.0.1");
     m.hello_reply.primary = primary;
@@ -196,16 +198,6 @@ static inline int peer_hello_of(struct peer *p, uint64_t node_id, bool primary,
 static inline void peer_hello(struct peer *p)
 {
     assert_int_equal(peer_hello_of(p, 5, true, ""), 0);
-}
-
-/* Announces a migration to state format 6, or to 7, which keeps the order of writes. */
-static inline int peer_migrate(struct peer *p, unsigned format)
-{
-    const struct vxc_message m = {
-        .kind = VXC_KIND_HELLO_REPLY,
-        .hello_reply = {.features = format == 7 ? 1024 | 4096 : 1024, .primary = true}};
-
-    return peer_send(p, &m, VXC_FRAME_EVENT, 0);
 }
 
 static inline void peer_grant_session(struct peer *p, uint32_t request_id, uint64_t session,
@@ -227,7 +219,7 @@ struct outcome {
     bool found;
     uint64_t token, sequence;
     char value[32];
-    char message[64];
+    char message[256];
 };
 
 static inline void on_outcome(void *data, const struct vxc_reply *reply)

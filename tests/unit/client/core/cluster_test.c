@@ -442,8 +442,8 @@ static void the_member_list_is_requested_on_connect_and_periodically(void **stat
             assert_int_equal(frame.kind, VXC_KIND_MEMBER_LIST);
             assert_int_equal(p.now_ms, 1000 + ++asked * VXC_CLIENT_MEMBERS_MS);
             told[0] = '\0';
-            /* an older node knows no such kind: nothing happens */
-            assert_int_equal(peer_fail(&p, frame.request_id, VXC_EKIND), 0);
+            /* an error changes nothing */
+            assert_int_equal(peer_fail(&p, frame.request_id, VXC_EBUSY), 0);
             assert_string_equal(told, "");
         }
     }

@@ -31,6 +31,7 @@ static int refuse_hello(bool primary)
     p.at = p.taken.size = 0;
     assert_true(peer_next(&p, &frame, &m));
     m = (struct vxc_message){.kind = VXC_KIND_HELLO_REPLY};
+    m.hello_reply.features = PEER_FEATURE_ORDER;
     m.hello_reply.primary = primary;
     m.hello_reply.primary_address = vxc_slice_of_string("127.0.0.1:1");
     m.hello_reply.refusal = vxc_slice_of_string(REASON);
@@ -121,7 +122,6 @@ static int refuse_resume(int code)
     return peer_fail_with(&p, frame.request_id, code, REASON);
 }
 
-/* Earlier releases send no refusal in the hello reply. */
 static void a_session_expires_only_after_its_resume_has_been_denied_for_a_whole_lease(void **state)
 {
     (void)state;

@@ -25,7 +25,6 @@ static void a_timed_out_acquire_sends_its_cancel_even_at_the_pending_request_lim
     (void)state;
     peer_init(&p);
     open_session(&p, &done);
-    assert_int_equal(peer_migrate(&p, 7), 0);
     assert_int_equal(peer_submit(&p, VXC_CALL_LOCK_ACQUIRE, p.now_ms + 1, &acquire), 0);
     for (unsigned i = 1; i < VXC_CLIENT_PENDING_MAX; i++) {
         assert_int_equal(peer_submit(&p, VXC_CALL_MAP_PUT, UINT64_MAX, &put), 0);

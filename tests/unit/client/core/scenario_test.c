@@ -446,8 +446,6 @@ static bool step(struct run *r, const char *const *w)
         send_event(r, &(struct vxc_message){.kind = VXC_KIND_EVENT_SESSION,
                                             .event_session = {.type = VXC_NOTICE_SESSION_EXPIRED,
                                                               .session = SESSION}});
-    } else if (is(w[0], "migrate")) {
-        settle(r, peer_migrate(&r->peer, number(w[1])));
     } else if (is(w[0], "closing")) {
         send_event(r, &(struct vxc_message){.kind = VXC_KIND_EVENT_CLOSING});
     } else if (is(w[0], "close")) {

@@ -12,7 +12,6 @@ static void writes_of_a_session_carry_rising_sequences_and_the_floor(void **stat
     (void)state;
     peer_init(&p);
     open_session(&p, &done);
-    assert_int_equal(peer_migrate(&p, 7), 0);
     assert_int_equal(peer_submit(&p, VXC_CALL_MAP_PUT, UINT64_MAX, &first), 0);
     assert_int_equal(peer_submit(&p, VXC_CALL_MAP_PUT, UINT64_MAX, &second), 0);
     assert_true(peer_next(&p, &f1, &m));
@@ -184,11 +183,11 @@ static void a_queued_acquire_completes_exactly_once_when_the_lock_is_granted(voi
     assert_int_equal(acquire.count, 0);
     assert_int_equal(p.last_notice.type, VXC_NOTICE_LOCK_QUEUED);
     assert_int_equal(p.last_notice.number, 2);
-    /* The acquire holds the floor down, so that it can be asked again. */
+    /* The floor passes the queued acquire. */
     assert_int_equal(peer_submit(&p, VXC_CALL_MAP_PUT, UINT64_MAX, &put), 0);
     assert_true(peer_next(&p, &frame, &m));
     assert_int_equal(frame.sequence, 2);
-    assert_int_equal(frame.floor, 0);
+    assert_int_equal(frame.floor, 1);
     assert_int_equal(peer_value(&p, frame.request_id, NULL), 0);
     tell_outcome(&p, 40, 1, 777);
     assert_int_equal(acquire.count, 1);

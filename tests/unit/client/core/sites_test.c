@@ -76,6 +76,7 @@ static int hello_reply(struct fixture *f, uint32_t request_id, struct node node)
 
     m.hello_reply = (struct vxc_msg_hello_reply){
         .version = 1,
+        .features = PEER_FEATURE_ORDER,
         .node_id = (uint64_t)atoi(vxc_router_endpoint(&f->router)->port),
         .cluster_id = vxc_slice(id, sizeof id),
         .primary = node.primary == NULL,
@@ -187,7 +188,7 @@ static void a_node_of_an_older_epoch_gets_no_request_and_its_redirect_is_ignored
     leave(f, VXC_ECLOSED);
     submit_stale(f);
     assert_int_equal(greet(f, (struct node){1, "old:9", CLUSTER}), VXC_ECONFLICT);
-    assert_int_equal(greet(f, (struct node){0, NULL, CLUSTER}), VXC_ECONFLICT);
+    assert_int_equal(greet(f, (struct node){1, NULL, CLUSTER}), VXC_ECONFLICT);
     assert_int_equal(greet(f, (struct node){1, "", 0}), VXC_ECONFLICT); /* it has no state */
     assert_int_equal(f->router.count, 2);
     assert_int_equal(tick(f, 3000), 0);
@@ -204,7 +205,7 @@ static void epochs_are_compared_within_a_cluster(void **state)
 
     assert_int_equal(greet(f, (struct node){2, NULL, CLUSTER}), 0);
     leave(f, VXC_ECLOSED);
-    assert_int_equal(greet(f, (struct node){0, NULL, RESTORED}), 0);
+    assert_int_equal(greet(f, (struct node){1, NULL, RESTORED}), 0);
     assert_int_equal(vxc_router_epoch(&f->router), 1);
     leave(f, VXC_ECLOSED);
     assert_int_equal(greet(f, (struct node){1, NULL, CLUSTER}), VXC_ECONFLICT);
@@ -397,22 +398,6 @@ static void a_failover_request_is_neither_redirected_nor_retried(void **state)
 
 /* ---- the staleness limit ---- */
 
-static void a_server_without_site_support_gets_no_bounded_stale_reads(void **state)
-{
-    struct fixture *f = *state;
-
-    vxc_core_set_max_staleness(f->peer.core, 300);
-    submit_stale(f);
-    assert_int_equal(greet(f, (struct node){0, "a:2", CLUSTER}), 0);
-    (void)expect(f, VXC_KIND_MAP_GET);
-    assert_int_equal(f->frame.flags, VXC_FRAME_REQUEST);
-    leave(f, VXC_ECLOSED);
-    assert_int_equal(greet(f, (struct node){1, "a:1", CLUSTER}), 0);
-    (void)expect(f, VXC_KIND_MAP_GET);
-    assert_int_equal(f->frame.flags, VXC_FRAME_REQUEST | VXC_FRAME_STALE);
-}
-
-/* The first endpoint rejects a stale read, which goes to the primary a:2. */
 static void fall_back(struct fixture *f, uint32_t staleness_ms)
 {
     vxc_core_set_max_staleness(f->peer.core, staleness_ms);
@@ -504,7 +489,6 @@ int main(void)
         TEST(a_non_default_site_in_the_hello_implies_multiple_sites_if_the_layout_is_unknown),
         TEST(the_search_for_a_new_primary_starts_in_the_same_site),
         TEST(a_failover_request_is_neither_redirected_nor_retried),
-        TEST(a_server_without_site_support_gets_no_bounded_stale_reads),
         TEST(stale_reads_move_back_from_the_primary_to_the_first_endpoint_after_a_delay),
         TEST(stale_reads_without_a_lag_limit_also_move_back_to_the_first_endpoint),
         TEST(a_client_with_a_session_stays_on_the_primary_for_stale_reads),
