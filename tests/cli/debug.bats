@@ -32,11 +32,11 @@ fill() {
     vxc user add "u$WORD" --grant "write:$WORD" --token-file "token$WORD"
     vxc lock run "l$WORD" -- true
     vxc map remove "m$WORD" "k$WORD"
-    printf 'password=%s\n{"password":"%s","reason":"key %s"}\n2026-01-01T00:00:00.000Z warn row node=1 why="a row, key %s" x=1\n' \
+    printf 'password=%s\n{"password":"%s","reason":"raw=%s"}\n2026-01-01T00:00:00.000Z warn row node=1 why="a row, raw=%s" x=1\n' \
         "$WORD" "$WORD" "$WORD" "$WORD" >>node.log
     printf '2026-01-01T00:00:00.000Z info audit node=1 user=%s what=x name=a b=%s\nvxcd: --port: "%s" is no port\n' \
         "$WORD" "$WORD" "$WORD" >>node.log
-    printf '2026-01-01T00:00:00.000Z warn row node=1 why="%s" x=2\n' "reworded raw=$WORD" "a row, key a\"$WORD" >>node.log
+    printf '2026-01-01T00:00:00.000Z warn row node=1 why="%s" x=2\n' "reworded raw=$WORD" "a row, raw=a\"$WORD" >>node.log
     echo "x$WORD.$(printf 'S%.0s' {1..43})" >wrong.token
     vxc --token-file wrong.token -n "n$WORD" map get "m$WORD" k || true
     printf '{"event":"audit","grants":"%s","certificates":"%s","node_id":"%s","cause":"%s"}\n' "$WORD"{,,,} >>node.log
@@ -86,7 +86,7 @@ saves_both_statuses() { # ARCHIVE
     grep -q '^database maps .*rows=[1-9]' opened/state.txt
     grep -q 'log/0000000001-.*\.log$' opened/files.txt
     grep -q '^listening on 127' opened/log.txt
-    grep -q 'warn row node=1 why="a row, key (left out)" x=1$' opened/log.txt
+    grep -q 'warn row node=1 why="a row, raw=(left out)" x=1$' opened/log.txt
     grep -q "$(uname -n)" opened/machine.txt
 }
 

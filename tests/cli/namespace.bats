@@ -146,16 +146,3 @@ teardown() {
     exits 2 vxc -n a namespace prune b
     says '--namespace conflicts with the NAMESPACE argument'
 }
-
-@test "both commands need state format 7" {
-    vxcd --data data --port 0 --state-format 6 >log 2>&1 3>&- &
-    background=$!
-    cli_wait_until grep -qw ready log
-    endpoint=$(cat data/endpoint)
-    exits 0 vxc -e "$endpoint" -n shop map create m
-    for command in prune remove; do
-        exits 5 vxc -e "$endpoint" namespace "$command" shop --yes
-        says 'state format 7'
-    done
-    exits 0 vxc -e "$endpoint" -n shop map destroy m --yes
-}

@@ -185,7 +185,7 @@ static int confirm_revocation(struct vxc_cli *cli, const struct vxc_tls_certific
     }
     if (strcmp(own.fingerprint, cert->fingerprint) == 0 && !vxc_cli_can_prompt()) {
         vxc_cli_warn("this is the caller's own certificate: it needs a new key to connect again");
-        return 0; /* compatible with earlier releases */
+        return 0; /* a script may revoke its own certificate without --yes */
     }
     (void)snprintf(question, sizeof question, "%s. Revoke it anyway?", risk);
     return vxc_cli_can_prompt() ? vxc_cli_prompt(cli, question)
@@ -193,9 +193,10 @@ static int confirm_revocation(struct vxc_cli *cli, const struct vxc_tls_certific
 }
 
 /* Revokes a certificate by creating the special user `name`, and its key by listing `key` among
- * that user's certificate names. *without_key is 0 if both were revoked. Otherwise it is why only
- * the certificate was: VXC_ECONFLICT, or the error of a cluster that cannot revoke keys. */
-static int send_revocation(struct vxc_cli *cli, const char *name, const char *key, int *without_key)
+ * that user's certificate names. If another entry has revoked the key, sets *without_key and
+ * revokes only the certificate. */
+static int send_revocation(struct vxc_cli *cli, const char *name, const char *key,
+                           bool *without_key)
 {
     struct vxc_request request = vxc_request(VXC_CALL_USER_SET);
     char key_name[sizeof VXC_USER_KEY_PREFIX + VXC_TLS_FINGERPRINT_TEXT_SIZE];
@@ -215,12 +216,11 @@ static int send_revocation(struct vxc_cli *cli, const char *name, const char *ke
     request.name = vxc_text(name);
     request.expected = vxc_bytes(list.data, list.size);
     rv = vxc_client_call(cli->client, &request, &reply);
-    /* An older primary returns EINVAL for a revocation with a certificate name. */
-    *without_key = rv == VXC_ECONFLICT || rv == VXC_EUNSUPPORTED || rv == VXC_EINVAL ? rv : 0;
-    rv = rv == 0 || *without_key != 0 ? 0 : vxc_cli_fail_code(cli, rv, reply.message);
+    *without_key = rv == VXC_ECONFLICT;
+    rv = rv == 0 || *without_key ? 0 : vxc_cli_fail_code(cli, rv, reply.message);
     vxc_reply_free(&reply);
     vxc_buffer_free(&list);
-    if (*without_key != 0) {
+    if (*without_key) {
         request.expected = vxc_bytes(NULL, 0);
         rv = vxc_cli_call(cli, &request, &reply);
     }
@@ -247,7 +247,7 @@ static int run_refuse_certificate(struct vxc_cli *cli)
     char name[sizeof VXC_USER_REVOKED_PREFIX + VXC_TLS_FINGERPRINT_TEXT_SIZE];
     struct vxc_tls_certificate first = {.file = NULL};
     struct vxc_error err = {0};
-    int without_key = 0;
+    bool without_key = false;
     int rv = vxc_tls_describe_certificates(cli->argv[0], &first, keep_first_certificate, &err);
 
     if (rv != 0) {
@@ -266,18 +266,14 @@ static int run_refuse_certificate(struct vxc_cli *cli)
         return rv;
     }
     record_revoked_key(cli, first.key);
-    if (without_key == VXC_ECONFLICT) {
+    if (without_key) {
         vxc_cli_print_message(
             cli, "the certificate's key is already revoked by another entry in vxc user list: %s%s",
             VXC_USER_KEY_PREFIX, first.key);
-    } else if (without_key != 0) { /* warn even with --quiet */
-        vxc_cli_warn(
-            "other certificates for the same key are still accepted, because revoking a key needs "
-            "state format 3; run this command again when all members are upgraded");
     }
     vxc_cli_print_message(
         cli, "revoked the certificate %s%s; to undo this, run: vxc user remove %s", first.names,
-        without_key == 0 ? " and all other certificates for its key" : "", name);
+        without_key ? "" : " and all other certificates for its key", name);
     return VXC_EXIT_DONE;
 }
 

@@ -139,10 +139,6 @@ static const char *error_advice(const struct vxc_cli *cli, int code, int status)
     if (code == VXC_EDENIED) {
         return vxc_credentials_advice(cli, cause);
     }
-    if (code == VXC_EINVAL && vxc_cli_has(cli, VXC_OPTION_KEEP_TTL)) {
-        return "--keep-ttl needs all members on release 0.5.0 or later; until then, pass the "
-               "remaining TTL with --ttl";
-    }
     if (code == VXC_ENOSPC) {
         return "for details, run: vxc explain ENOSPC";
     }

@@ -171,28 +171,19 @@ static bool disk_low(const struct vxc_rule_input *s, struct vxc_finding *f)
 
 /* Whether a disk is too small for replacing a member. The new member starts empty, so it fits on a
  * disk like the old one's. But any voter may have to send it a snapshot, and can reuse neither its
- * log nor its free pages meanwhile. If either side has an old release, the sender also writes the
- * whole snapshot to its disk. A full disk has its own finding. */
+ * log nor its free pages meanwhile. A full disk has its own finding. */
 static bool lacks_space_to_replace_member(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     const struct vxc_status *n = s->status;
     const struct vxc_status_member *self = vxc_status_member(n, n->node_id);
-    int64_t needed = n->state_bytes / 100 * VXC_HEALTH_TRANSFER_PERCENT;
-    bool stages = false;
+    const int64_t needed = n->state_bytes / 100 * VXC_HEALTH_TRANSFER_PERCENT;
 
-    for (size_t i = 0; i < s->cluster->node_count; i++) {
-        const struct vxc_status *other = s->cluster->nodes[i].status;
-
-        stages = stages || (other != NULL && other->stages_snapshots);
-    }
-    needed += stages ? n->state_bytes : 0;
     return self != NULL && self->is_voter && n->member_count > 1 && !n->no_space &&
            n->disk_headroom_bytes != VXC_UNKNOWN && n->disk_headroom_bytes < needed &&
            SET(f->cause,
-               "a lost member may not be replaceable: sending a snapshot%s needs %" PRId64
+               "a lost member may not be replaceable: sending a snapshot needs %" PRId64
                " MiB of disk space, and %" PRId64 " MiB are left",
-               stages ? " with release 0.4.0 or older" : "", needed >> 20,
-               n->disk_headroom_bytes >> 20);
+               needed >> 20, n->disk_headroom_bytes >> 20);
 }
 
 static bool disk_slow(const struct vxc_rule_input *s, struct vxc_finding *f)

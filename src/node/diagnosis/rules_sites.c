@@ -78,10 +78,10 @@ static bool failover_incomplete(const struct vxc_rule_input *s, struct vxc_findi
 
 /* ---- sites ---- */
 
-/* Without a primary every lag grows, and older members have neither a site nor a lag. */
+/* Without a primary every lag grows. */
 static bool has_reliable_site_stats(const struct vxc_rule_input *s)
 {
-    return s->cluster->topology.primary_id != 0 && !s->cluster->topology.is_upgrading;
+    return s->cluster->topology.primary_id != 0;
 }
 
 bool vxc_site_is_lagging(const struct vxc_site *site)
@@ -133,7 +133,7 @@ static bool voters_in_two_sites(const struct vxc_rule_input *s, struct vxc_findi
             first = first == NULL ? last : first;
         }
     }
-    if (first == NULL || t->voting_sites != 2 || t->is_upgrading) {
+    if (first == NULL || t->voting_sites != 2) {
         return false;
     }
     if (t->primary_id == 0) {

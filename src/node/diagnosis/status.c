@@ -99,17 +99,12 @@ static void read_members(struct vxc_slice json, struct vxc_status *s)
     while (s->member_count < VXC_MEMBERS_MAX && vxc_json_next(&list, &name, &entry)) {
         struct vxc_status_member *m = &s->members[s->member_count++];
 
-        s->lacks_voter_flags = vxc_json_member(entry, "voter").size == 0;
         m->id = (uint64_t)vxc_json_get_integer(entry, "id");
         read_site(entry, "site", m->site);
         m->is_unreachable = vxc_json_member_is(entry, "role", "\"unreachable\"");
-        m->is_voter = read_bool(entry, "voter") ||
-                      (s->lacks_voter_flags && vxc_json_member(entry, "role").size > 0 &&
-                       !vxc_json_member_is(entry, "role", "\"standby\""));
+        m->is_voter = read_bool(entry, "voter");
         m->silent_ms = read_number_or_unknown(entry, "silent_ms");
-        m->is_silent = vxc_json_member(entry, "silent").size == 0
-                           ? s->is_primary && m->silent_ms >= VXC_HEALTH_SILENCE_MS
-                           : read_bool(entry, "silent");
+        m->is_silent = read_bool(entry, "silent");
         m->match_index = read_number_or_unknown(entry, "match_index");
         m->lag_ms = vxc_status_lag_ms(entry);
     }
@@ -121,7 +116,6 @@ static void read_topology(struct vxc_slice json, struct vxc_status *s)
     const int64_t epoch = read_number_or_unknown(json, "epoch");
     struct vxc_slice sites = vxc_json_member(topology, "sites"), name, site;
 
-    s->predates_sites = epoch == VXC_UNKNOWN;
     s->epoch = epoch > 1 ? (uint64_t)epoch : 1;
     s->lag_ms = vxc_status_lag_ms(json);
     read_site(json, "site", s->site);
@@ -129,8 +123,7 @@ static void read_topology(struct vxc_slice json, struct vxc_status *s)
     s->failover_incomplete = read_bool(json, "failover_incomplete");
     s->discover_misses_cluster = read_bool(json, "discover_misses_cluster");
     s->expected_voters = read_number_or_unknown(json, "expected_voters");
-    s->intended.voters =
-        topology.size > 0 ? read_number_or_unknown(topology, "voters") : s->expected_voters;
+    s->intended.voters = read_number_or_unknown(topology, "voters");
     s->intended.is_switching = vxc_json_member(topology, "switchover").size > strlen("\"\"");
     for (bool is_first = true;
          s->intended.vacant_count < VXC_MEMBERS_MAX && vxc_json_next(&sites, &name, &site);
@@ -159,8 +152,6 @@ static void read_storage(struct vxc_slice json, struct vxc_status *s)
     s->state_bytes = free_bytes == VXC_UNKNOWN
                          ? VXC_UNKNOWN
                          : read_number_or_unknown(store, "file_bytes") - free_bytes;
-    s->stages_snapshots =
-        read_number_or_unknown(vxc_json_member(json, "log"), "retained_bytes") == VXC_UNKNOWN;
     s->flush_slow_ms = read_number_or_unknown(json, "flush_slow_ms");
     s->pinned_bytes = read_number_or_unknown(store, "pinned_bytes");
     s->pinned_by_pid = read_number_or_unknown(store, "pinned_by_pid");

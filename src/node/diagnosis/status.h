@@ -1,7 +1,8 @@
 /* The fields of a node's status (node/monitor/status.c) that the health rules use.
  *
- * Older releases lack many of them. A missing number is VXC_UNKNOWN, which exceeds no threshold; a
- * missing lag is VXC_LAG_UNKNOWN, a missing id 0, a missing string "" and a missing flag false.
+ * A node omits those that it does not know. A missing number is VXC_UNKNOWN, which exceeds no
+ * threshold; a missing lag is VXC_LAG_UNKNOWN, a missing id 0, a missing string "" and a missing
+ * flag false.
  */
 #ifndef VXC_NODE_DIAGNOSIS_STATUS_H
 #define VXC_NODE_DIAGNOSIS_STATUS_H
@@ -62,8 +63,7 @@ struct vxc_status {
     char trouble[VXC_STATUS_TEXT_SIZE / 2];
     int64_t disk_free_bytes, disk_total_bytes, flush_slow_ms, pinned_bytes, pinned_by_pid;
     int64_t disk_headroom_bytes;
-    int64_t state_bytes;   /* in the used pages of the state file */
-    bool stages_snapshots; /* release 0.4.0 or older: stages transferred snapshots on disk */
+    int64_t state_bytes; /* in the used pages of the state file */
     struct {
         int64_t last_unix_ms, state_total, log_total, snapshot_total;
     } corruption;
@@ -82,20 +82,18 @@ struct vxc_status {
     struct vxc_status_usage limits[VXC_STATUS_LIMITS_MAX]; /* the fullest tenant limits */
     size_t limit_count;
 
-    bool predates_sites; /* a release before 0.2.0 */
-    uint64_t epoch;      /* 1 in such a release */
+    uint64_t epoch;
     uint64_t lag_ms;
     char site[VXC_SITE_TEXT_SIZE];
     char failover_site[VXC_SITE_TEXT_SIZE]; /* the target of the last failover */
     bool failover_incomplete, discover_misses_cluster;
     int64_t expected_voters;
     struct {
-        int64_t voters; /* before 0.3.0, the value of --expect */
+        int64_t voters;
         bool is_switching;
         char vacant_sites[VXC_MEMBERS_MAX][VXC_SITE_TEXT_SIZE]; /* sites that lack a voter */
         size_t vacant_count;
     } intended;
-    bool lacks_voter_flags; /* the first release: an unreachable standby looks like a voter */
     struct vxc_status_member members[VXC_MEMBERS_MAX];
     size_t member_count;
 };

@@ -113,7 +113,6 @@ void vxc_topology_build_from_statuses(const struct vxc_polled_node *nodes, size_
         if (n->status != NULL) {
             source =
                 source == NULL || has_newer_member_list(n->status, source->status) ? n : source;
-            t->is_upgrading = t->is_upgrading || n->status->predates_sites;
         }
     }
     if (source == NULL) {
@@ -124,11 +123,8 @@ void vxc_topology_build_from_statuses(const struct vxc_polled_node *nodes, size_
     t->primary_id = t->source->primary_id;
     for (size_t i = 0; i < t->source->member_count; i++) {
         const struct vxc_status_member *m = &t->source->members[i];
-        const struct vxc_polled_node *node = find_response(nodes, count, m->id);
 
-        /* The source may run a release without sites. */
-        vxc_topology_add(t, m->site[0] == '\0' && node != NULL ? node->status->site : m->site,
-                         m->id, m->is_voter);
+        vxc_topology_add(t, m->site, m->id, m->is_voter);
     }
     for (size_t i = 0; i < t->count; i++) {
         measure_site_lag(nodes, count, source, &t->sites[i]);

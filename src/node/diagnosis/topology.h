@@ -34,7 +34,6 @@ struct vxc_topology {
     const struct vxc_status *source; /* borrowed: the most current status; NULL = no response */
     uint64_t epoch;                  /* the highest that any node reports */
     uint64_t primary_id;             /* of that epoch; 0 = none */
-    bool is_upgrading;               /* a node runs a release without sites */
 };
 
 /* Adds a member to a topology that was initially zeroed. Members beyond VXC_MEMBERS_MAX are

@@ -27,7 +27,7 @@ check 'the first node answers' vxc map put kept k v
 
 status=0
 vxc member add 127.0.0.1:7401 --no-wait >refused 2>&1 || status=$?
-equal 'a place on loopback, where no other member finds it, is refused' 2 "$status"
+equal 'a place on loopback, where no other member finds it, is refused' 5 "$status"
 check 'and the message says what to name' grep -q 'is a loopback address' refused
 
 places=([2]=10.0.0.2:7400 [3]=10.0.0.3:7400 [4]=node-b:7500)

@@ -233,7 +233,6 @@ CASES = [
     ("backup_space", backup_space(T["BACKUP_SPACE_PERCENT"] + 1)),
     ("", backup_space(T["BACKUP_SPACE_PERCENT"] - 1)),
     ("replacement_blocked", headroom(T["TRANSFER_PERCENT"] - 1)),
-    ("replacement_blocked", headroom(100).set([1], {"log": {}}), "0.4.0"),
     ("", headroom(T["TRANSFER_PERCENT"])),
     ("", headroom(0, "AAAa")),
     ("", headroom(0, "A")),
@@ -241,7 +240,7 @@ CASES = [
     ("certificate_urgent", certificate(T["CERTIFICATE_CRITICAL_DAYS"] * DAY_S - 1)),
     ("certificate_expiring", certificate(T["CERTIFICATE_DAYS"] * DAY_S - 1)),
     ("", certificate(T["CERTIFICATE_DAYS"] * DAY_S + 3600)),
-    ("format_held", Cluster().set([2], {"state_format_held": 4})),
+    ("format_held", Cluster().set([2], {"state_format_held": 7})),
     ("discovery_outdated", Cluster().set([2], {"discover_misses_cluster": True})),
 ]
 

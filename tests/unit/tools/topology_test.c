@@ -185,19 +185,6 @@ static void an_incomplete_failover_must_be_repeated(void **state)
     assert_string_equal(f->problems[0].command, "vxc site failover b");
 }
 
-static void a_primary_without_site_support_gives_an_unknown_site_lag(void **state)
-{
-    struct fixture *f = *state;
-    const struct vxc_status_poll_row *old = respond(
-        f, 1, "{'role':'primary','primary_id':1,'members':[{'id':1,'voter':true},{'id':2}]}");
-
-    (void)respond(f, 2, "{'role':'standby','epoch':1,'site':'b','lag_ms':null}");
-    assert_true(old->parsed->predates_sites);
-    assert_int_equal(site_b(f)->lag_ms, VXC_LAG_UNKNOWN);
-    assert_int_equal(vxc_topology_find(&f->diagnosis.topology, VXC_SITE_DEFAULT)->voters, 1);
-    assert_int_equal(f->problems_count, 0);
-}
-
 static void member_problem_texts_keep_their_released_wording(void **state)
 {
     struct fixture *f = *state;
@@ -205,15 +192,16 @@ static void member_problem_texts_keep_their_released_wording(void **state)
     (void)respond(f, 1,
                   "{'role':'primary','primary_id':1,'no_space':true,'flush_slow_ms':5,"
                   "'trouble':'no space; slow disk: 1.0 s a flush','cluster_conflicts':1,"
-                  "'backup':{'trouble':'full'},'state_format':4,'state_format_held':4,'members':["
-                  "{'id':1},{'id':2,'silent':false,'silent_ms':40},{'id':3,'silent_ms':7000}]}");
+                  "'backup':{'trouble':'full'},'state_format':7,'state_format_held':7,'members':["
+                  "{'id':1},{'id':2,'silent':false,'silent_ms':40},"
+                  "{'id':3,'silent':true,'silent_ms':7000}]}");
     for (uint64_t id = 2; id <= 4; id++) {
         (void)vxc_status_poll_add(&f->census, id, "127.0.0.1:7400");
     }
     (void)site_b(f);
     assert_string_equal(f->diagnosis.problems[0],
                         "cluster conflict; no space; slow disk: 1.0 s a flush; no backups; "
-                        "holds state format 4");
+                        "holds state format 7");
     assert_string_equal(f->diagnosis.problems[1], "no answer");
     assert_string_equal(f->diagnosis.problems[2], "silent for 7 s");
     assert_string_equal(f->diagnosis.problems[3], "no answer");
@@ -248,11 +236,8 @@ int main(void)
         TEST(the_topology_is_not_taken_from_a_deposed_primary),
         TEST(the_highest_epoch_wins_even_without_a_primary),
         TEST(a_site_left_with_one_voter_after_failover_is_reported_once_three_members_respond),
-        TEST(a_primary_without_site_support_gives_an_unknown_site_lag),
         TEST(a_failover_is_advised_if_voters_span_two_sites_and_there_is_no_primary),
-        TEST(a_primary_without_site_support_gives_an_unknown_site_lag),
         TEST(an_incomplete_failover_must_be_repeated),
-        TEST(a_primary_without_site_support_gives_an_unknown_site_lag),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

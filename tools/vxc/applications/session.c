@@ -3,7 +3,6 @@
 #include "base/minmax.h"
 
 #include "client/payload/payload.h"
-#include "fsm/command.h"
 
 #include "tools/vxc/cli.h"
 #include "tools/vxc/data/namespace.h"
@@ -19,7 +18,7 @@ enum { PREVIEW_LOCKS_MAX = 10, PREVIEW_NAME_COLUMNS = 200 };
     "name", "namespace", "timeout_ms", "idle_ms", "connected", "locks_held", "waiting",            \
         "registrations", "watches", "node", "kind", "address", "user"
 
-/* Piped output keeps the columns of earlier releases. */
+/* Scripts depend on the columns of piped output. */
 static const char *const *session_columns(const struct vxc_out *out)
 {
     static const char *const piped[] = {"session", SESSION_COLUMNS, NULL};
@@ -29,27 +28,7 @@ static const char *const *session_columns(const struct vxc_out *out)
     return vxc_out_is_json(out) ? json : vxc_out_is_interactive(out) ? interactive : piped;
 }
 
-/* Finds the namespace to filter by; NULL = none. Only operators need this: the server filters for
- * other users. Older servers do not report a session's namespace. */
-static int find_namespace_filter(struct vxc_cli *cli, const char **filter)
-{
-    uint64_t format = 0;
-    int rv;
-
-    *filter = cli->value[VXC_OPTION_NAMESPACE];
-    if (*filter == NULL) {
-        return 0;
-    }
-    rv = vxc_cli_status_number(cli, "state_format", &format);
-    if (rv == 0 && format < VXC_FORMAT_ACCESS) {
-        vxc_cli_print_message(
-            cli, "until all members are upgraded, --namespace does not hide the sessions "
-                 "of other namespaces from an operator");
-        *filter = NULL;
-    }
-    return rv;
-}
-
+/* A NULL filter matches all. Only operators need one: the server filters for other users. */
 static bool matches_filter(const struct vxc_msg_session_info *s, const char *filter)
 {
     return filter == NULL || vxc_slice_equal(s->namespace_name, vxc_slice_of_string(filter));
@@ -109,12 +88,9 @@ static bool on_session(struct vxc_cli *cli, void *data, struct vxc_bytes first,
 static int run_session_list(struct vxc_cli *cli)
 {
     struct vxc_request request = vxc_request(VXC_CALL_SESSION_LIST);
-    struct session_listing listing = {.hidden = 0};
-    int rv = find_namespace_filter(cli, &listing.filter);
+    struct session_listing listing = {.filter = cli->value[VXC_OPTION_NAMESPACE]};
+    int rv;
 
-    if (rv != 0) {
-        return rv;
-    }
     vxc_out_begin(&cli->out, session_columns(&cli->out));
     rv = vxc_cli_select_rows(cli, &request, &listing, on_session);
     if (rv == 0 || cli->out.rows > 0) {
@@ -136,7 +112,7 @@ static int find_session(struct vxc_cli *cli, struct vxc_message *m)
 {
     struct vxc_request request = vxc_request(VXC_CALL_SESSION_GET);
     struct vxc_reply reply;
-    const char *filter;
+    const char *filter = cli->value[VXC_OPTION_NAMESPACE];
     int rv;
 
     if (vxc_text_u64(cli->argv[0], &request.id) != VXC_OK) {
@@ -144,8 +120,7 @@ static int find_session(struct vxc_cli *cli, struct vxc_message *m)
                             "\"%s\" is not a valid session id (see vxc session list)",
                             cli->argv[0]);
     }
-    rv = find_namespace_filter(cli, &filter);
-    rv = rv != 0 ? rv : vxc_cli_call(cli, &request, &reply);
+    rv = vxc_cli_call(cli, &request, &reply);
     if (rv == 0 && !reply.found && vxc_out_is_interactive(&cli->out)) {
         vxc_cli_print_message(cli, "no such session (see vxc session list)");
     }

@@ -283,7 +283,7 @@ static int check_cluster(struct vxc_cli *cli)
         return report_unknown(cli, vxc_client_message(cli->client));
     }
     if (rv != VXC_OK) {
-        members.count = 0; /* an older node or no response: poll only the endpoints */
+        members.count = 0; /* no response: poll only the endpoints */
     }
     (void)snprintf(text, sizeof text, "no node is reachable: %.300s",
                    vxc_client_message(cli->client));

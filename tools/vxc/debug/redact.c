@@ -4,21 +4,12 @@
 
 #include <string.h>
 
-/* Earlier releases write a user's key after this word, not as a field. Such text can still occur in
- * old log lines, and in the status of members that are not yet upgraded. */
-#define LEGACY_KEY_PREFIX "key "
-
-static size_t size_through_substring(const char *text, size_t size, const char *marker)
-{
-    const char *at = memmem(text, size, marker, strlen(marker));
-
-    return at == NULL ? size : (size_t)(at - text) + strlen(marker);
-}
-
 size_t vxc_redact_safe_prefix_size(const char *text, size_t size)
 {
-    return size_through_substring(text, size_through_substring(text, size, VXC_ERROR_KEY_FIELD),
-                                  LEGACY_KEY_PREFIX);
+    const size_t field_size = strlen(VXC_ERROR_KEY_FIELD);
+    const char *at = memmem(text, size, VXC_ERROR_KEY_FIELD, field_size);
+
+    return at == NULL ? size : (size_t)(at - text) + field_size;
 }
 
 static bool redact_string(json_t *string)

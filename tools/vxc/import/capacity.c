@@ -243,7 +243,6 @@ static int read_capacity(const struct vxc_import_input *input, struct capacity *
     json_t *status = json_loadb(reply.value.data, reply.value.size, JSON_ALLOW_NUL, NULL);
     const json_t *quota = json_object_get(json_object_get(status, "bounds"), "quota");
     const uint64_t shortfall = vxc_status_number(status, "disk_shortfall_bytes");
-    const bool has_limits = vxc_status_number(status, "state_format") >= VXC_FORMAT_ACCESS;
 
     c->quota = (struct resource_usage){quota != NULL, vxc_status_number(quota, "limit"),
                                        vxc_status_number(quota, "used")};
@@ -258,7 +257,7 @@ static int read_capacity(const struct vxc_import_input *input, struct capacity *
         c->disk = (struct resource_usage){true, 0, shortfall + VXC_DISK_HYSTERESIS_BYTES};
     }
     request = vxc_request(VXC_CALL_LIMIT_LIST);
-    return has_limits ? vxc_cli_select_rows(cli, &request, &c->usage, on_limit) : 0;
+    return vxc_cli_select_rows(cli, &request, &c->usage, on_limit);
 }
 
 static int wait_and_reread_capacity(const struct vxc_import_input *input, struct capacity *c)

@@ -321,7 +321,6 @@ static int promote(struct vxc_cli *cli, uint64_t id)
     struct vxc_request request = vxc_request(VXC_CALL_MEMBER_PROMOTE);
 
     request.id = id;
-    vxc_member_await_fresh_liveness(cli, 0);
     return vxc_client_call(cli->client, &request, NULL);
 }
 
@@ -427,22 +426,6 @@ static int await_member(struct vxc_cli *cli, uint64_t id)
     return rv;
 }
 
-/* Checks that the voters can reach `address`, because a primary before 0.3.0 does not check it.
- * Returns 0, or an exit status after a message. */
-static int check_reachable(struct vxc_cli *cli, const char *address,
-                           const struct vxc_members *members)
-{
-    struct vxc_error err = {0};
-
-    for (const struct vxc_member *m = members->list; m < members->list + members->count; m++) {
-        if (m->rank != VXC_RANK_STANDBY &&
-            vxc_address_check_reachable_by_voter(address, m->id, m->address, &err) != 0) {
-            return vxc_cli_fail(cli, VXC_EXIT_USAGE, "%s", err.text);
-        }
-    }
-    return 0;
-}
-
 /* The cluster compares addresses as text, so this queries `address` to detect a member under
  * another name. Returns 0, or an exit status after a message. */
 static int check_new_member_address(struct vxc_cli *cli, const char *address)
@@ -455,8 +438,7 @@ static int check_new_member_address(struct vxc_cli *cli, const char *address)
     if (rv != 0 || vxc_members_request(cli, false, 0, &members) != VXC_OK) {
         return rv; /* the membership request will report the error */
     }
-    rv = check_reachable(cli, address, &members);
-    remote_status = rv == 0 ? vxc_poll_once_request(cli, address, RESPONSE_TIMEOUT_MS, NULL) : NULL;
+    remote_status = vxc_poll_once_request(cli, address, RESPONSE_TIMEOUT_MS, NULL);
     if (remote_status == NULL) {
         return rv;
     }

@@ -11,9 +11,9 @@ struct vxc_member {
     int rank; /* enum vxc_member_rank */
     char address[VXC_MEMBER_ADDRESS_SIZE];
     uint64_t match_index;
-    int64_t silent_ms;             /* -1 = unknown */
-    char site[VXC_SITE_TEXT_SIZE]; /* "" = the responding node runs a release without sites */
-    int64_t lag_ms;                /* -1 = unknown */
+    int64_t silent_ms; /* -1 = unknown */
+    char site[VXC_SITE_TEXT_SIZE];
+    int64_t lag_ms; /* -1 = unknown */
 };
 
 struct vxc_members {

@@ -13,7 +13,6 @@
 enum {
     SILENT_MS = 3000, /* a voter that is silent this long counts as failed */
     RETRY_MS = 100,   /* between attempts while the cluster is busy */
-    CONTACT_POLL_MS = 20,
 };
 
 /* ---- requests ---- */
@@ -57,46 +56,6 @@ int vxc_member_change(struct vxc_cli *cli, const struct vxc_request *request,
     }
     *reply = cli->last_reply;
     return rv == VXC_OK ? 0 : vxc_member_fail_change(cli, rv, reply->message);
-}
-
-/* Whether the primary still counts the member as reachable, although the member has shown no sign
- * of life in the last `within_ms`. This uses the replication lag if known, rather than the time
- * since the last message, because that message may have been in flight when the member failed. */
-static bool may_have_failed_unnoticed(const struct vxc_member *member, uint64_t within_ms,
-                                      uint64_t election_ms)
-{
-    return member->silent_ms >= 0 && (uint64_t)member->silent_ms <= election_ms &&
-           (uint64_t)(member->lag_ms >= 0 ? member->lag_ms : member->silent_ms) >= within_ms;
-}
-
-void vxc_member_await_fresh_liveness(struct vxc_cli *cli, uint64_t ignored_id)
-{
-    const uint64_t start_ms = vxc_clock_now_ms();
-    json_t *status =
-        vxc_poll_once_request(cli, vxc_client_endpoint(cli->client), VXC_STATUS_POLL_MS, NULL);
-    const uint64_t election_ms = vxc_status_election_ms(status);
-    /* After this time, a member that still has not caught up is running but lagging. */
-    const uint64_t limit_ms = vxc_min_u64(2 * election_ms, cli->timeout_ms);
-    const bool primary_checks = json_object_get(status, "topology") != NULL;
-    struct vxc_members members;
-
-    json_decref(status);
-    while (!primary_checks) {
-        const uint64_t elapsed_ms = vxc_clock_now_ms() - start_ms;
-        size_t doubts = 0;
-
-        if (elapsed_ms >= limit_ms ||
-            vxc_members_request(cli, false, limit_ms, &members) != VXC_OK) {
-            return;
-        }
-        for (const struct vxc_member *m = members.list; m < members.list + members.count; m++) {
-            doubts += m->id != ignored_id && may_have_failed_unnoticed(m, elapsed_ms, election_ms);
-        }
-        if (doubts == 0) {
-            return;
-        }
-        (void)vxc_member_pause(cli, -1, CONTACT_POLL_MS);
-    }
 }
 
 static int read_id(const struct vxc_cli *cli, const char *text, uint64_t *id)
@@ -156,7 +115,6 @@ static int run_promote(struct vxc_cli *cli)
         return vxc_cli_fail_code(cli, rv, vxc_client_message(cli->client));
     }
     const struct vxc_member *member = vxc_members_find(&members, id);
-    vxc_member_await_fresh_liveness(cli, 0);
     rv = run_membership_change(cli);
     if (rv == 0 && member != NULL) {
         vxc_member_warn_of_remote_voter(&members, member->site);
@@ -259,9 +217,6 @@ static int run_remove_or_demote(struct vxc_cli *cli)
         if (removes && member->rank != VXC_RANK_PRIMARY && then.voters > 1) {
             rv = confirm_voter_removal(cli, member, &now, &then);
         }
-    }
-    if (rv == 0 && voter) {
-        vxc_member_await_fresh_liveness(cli, request.id);
     }
     rv = rv != 0 ? rv : vxc_member_change(cli, &request, &reply);
     if (rv == 0) {

@@ -12,12 +12,6 @@ bool vxc_member_pause(struct vxc_cli *cli, int fd, uint64_t ms);
 int vxc_member_change(struct vxc_cli *cli, const struct vxc_request *request,
                       struct vxc_reply *reply);
 
-/* A primary before 0.3.0 counts a failed member as reachable for one election timeout, and would
- * accept a change that loses the quorum. Waits until every member except `ignored_id` (0 = none)
- * has responded to such a primary, or no longer counts. Errors are left for the change to
- * report. */
-void vxc_member_await_fresh_liveness(struct vxc_cli *cli, uint64_t ignored_id);
-
 /* Reports a rejected change and returns the exit status. VXC_EINVAL does not count as a usage error
  * here. */
 int vxc_member_fail_change(const struct vxc_cli *cli, int code, const char *text);

@@ -17,9 +17,9 @@ struct pending_writes_wait {
     bool has_node;
 };
 
-/* Takes both kinds of lock, because releases up to 0.2.0 use only flock(), and the portable node
- * only an fcntl() record lock. A file system without locks counts as success, because no node can
- * run there. */
+/* Takes both kinds of lock, because the portable node holds only an fcntl() record lock, and a node
+ * on a file system without record locks only flock(). A file system without locks counts as
+ * success, because no node can run there. */
 bool vxc_try_lock_directory_shared(int fd)
 {
     const struct flock shared = {.l_type = F_RDLCK, .l_whence = SEEK_SET};

@@ -34,15 +34,6 @@ static int fail_no_coordinator(const struct failover *f, const struct vxc_status
     const struct vxc_topology *t = &diagnosis.topology;
     char names[VXC_SITE_LIST_SIZE];
 
-    for (const struct vxc_status_poll_row *r = status_poll->rows;
-         r < status_poll->rows + status_poll->count; r++) {
-        if (r->parsed != NULL && r->parsed->predates_sites) {
-            return vxc_cli_fail(f->cli, VXC_EXIT_REFUSED,
-                                "member %" PRIu64 " runs a release without sites: upgrade all "
-                                "members first; nothing was changed",
-                                r->id);
-        }
-    }
     vxc_poll_once_diagnose(status_poll, &diagnosis);
     const struct vxc_site *site = vxc_topology_find(t, f->target);
     if (site == NULL) {

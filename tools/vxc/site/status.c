@@ -124,20 +124,6 @@ static void show_summary(struct vxc_cli *cli, const struct vxc_topology *t, cons
     }
 }
 
-/* ---- warnings ---- */
-
-static int print_site_warnings(const struct vxc_diagnosis *d)
-{
-    for (const struct vxc_polled_node *n = d->nodes; n < d->nodes + d->node_count; n++) {
-        if (n->status != NULL && n->status->predates_sites) {
-            vxc_cli_warn("member %" PRIu64 " runs a release without sites (%s); switchover and "
-                         "failover are refused until it is upgraded",
-                         n->id, n->status->version);
-        }
-    }
-    return vxc_findings_warn(d, "primary sites member_not_polled");
-}
-
 static int show_site_status(struct vxc_cli *cli, const struct vxc_status_poll *status_poll)
 {
     struct vxc_diagnosis diagnosis;
@@ -160,7 +146,7 @@ static int show_site_status(struct vxc_cli *cli, const struct vxc_status_poll *s
         show_summary(cli, t, last_failover);
     }
     (void)fflush(cli->out.file); /* the warnings follow the table */
-    return rv != 0 ? rv : print_site_warnings(&diagnosis);
+    return rv != 0 ? rv : vxc_findings_warn(&diagnosis, "primary sites member_not_polled");
 }
 
 int vxc_run_site_status(struct vxc_cli *cli)

@@ -82,23 +82,12 @@ static int check_and_confirm_switchover(struct switchover *s)
         }
         return status;
     }
-    const struct vxc_member *primary = vxc_members_primary(&members);
-    if (primary != NULL && primary->site[0] == '\0') {
-        return vxc_cli_fail(cli, VXC_EXIT_REFUSED,
-                            "member %" PRIu64 ", the primary, runs a release without sites: "
-                            "upgrade all members first; nothing was changed",
-                            primary->id);
-    }
     vxc_topology_of_members(&members, &s->before);
     const struct vxc_site *site = vxc_topology_find(&s->before, s->target);
     if (site == NULL || site->voters == s->before.voters) {
         return 0; /* the server refuses it, or has nothing to do */
     }
-    const int status = confirm(s, site);
-    if (status == 0) {
-        vxc_member_await_fresh_liveness(cli, 0);
-    }
-    return status;
+    return confirm(s, site);
 }
 
 /* ---- the steps ---- */
@@ -131,8 +120,6 @@ static bool is_transient(const struct switchover *s, int code)
     }
 }
 
-/* Called only after the first step, whose success proves that no member is too old to report its
- * site. */
 static void warn_of_fewer_voters(const struct switchover *s)
 {
     const struct vxc_site *site = vxc_topology_find(&s->before, s->target);

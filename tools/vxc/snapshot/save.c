@@ -190,11 +190,6 @@ static int fail(struct save *s)
     if (s->code == VXC_ENOTFOUND) {
         return vxc_cli_fail(s->cli, VXC_EXIT_REFUSED, "%s", s->err.text);
     }
-    if (s->code == VXC_EKIND) {
-        return vxc_cli_fail(s->cli, VXC_EXIT_REFUSED,
-                            "this node's version cannot save a snapshot while running; upgrade it, "
-                            "or stop it and use --data DIR");
-    }
     rv = vxc_cli_fail_code(s->cli, s->code, s->err.text);
     if (rv == VXC_EXIT_UNREACHABLE) {
         vxc_cli_print_message(s->cli,

@@ -93,17 +93,6 @@ static int poll_once(struct vxc_cli *cli, struct vxc_status_poll *status_poll, u
     return rv == VXC_OK ? 0 : vxc_cli_fail_code(cli, rv, "");
 }
 
-static void fill_missing_voter_flags(struct vxc_status *status, const struct vxc_members *members)
-{
-    for (size_t i = 0; status != NULL && status->lacks_voter_flags && i < status->member_count;
-         i++) {
-        const struct vxc_member *member = vxc_members_find(members, status->members[i].id);
-
-        status->members[i].is_voter =
-            member != NULL ? member->rank != VXC_RANK_STANDBY : status->members[i].is_voter;
-    }
-}
-
 int vxc_poll_once(struct vxc_cli *cli, const struct vxc_members *members,
                   struct vxc_status_poll *status_poll)
 {
@@ -119,7 +108,6 @@ int vxc_poll_once(struct vxc_cli *cli, const struct vxc_members *members,
     const int rv = poll_once(cli, status_poll, vxc_min_u64(cli->timeout_ms, VXC_STATUS_POLL_MS));
     for (size_t i = 0; i < status_poll->count; i++) {
         has_response = has_response || status_poll->rows[i].status != NULL;
-        fill_missing_voter_flags(status_poll->rows[i].parsed, members);
     }
     for (const struct vxc_status_poll_row *r = status_poll->rows;
          r < status_poll->rows + status_poll->count; r++) {

@@ -8,7 +8,7 @@
 #define VXC_STATUS_POLL_MS                                                                         \
     2000u /* a node that has not responded by then is reported as unreachable */
 
-/* Polls `members` (empty for an older node) and the command's endpoints, with one row per node.
+/* Polls `members` (empty if they are unknown) and the command's endpoints, with one row per node.
  * Takes at most VXC_STATUS_POLL_MS or --timeout, whichever is less. Returns 0, or an exit status
  * after a message. */
 int vxc_poll_once(struct vxc_cli *cli, const struct vxc_members *members,

@@ -385,7 +385,7 @@ static int run_status(struct vxc_cli *cli)
         return rv;
     }
     if (vxc_members_request(cli, true, VXC_STATUS_POLL_MS, &members) != VXC_OK) {
-        members.count = 0; /* an older node or no response: poll only the endpoints */
+        members.count = 0; /* no response: poll only the endpoints */
     }
     rv = checkpoint ? await_checkpoint(cli, &members, &status_poll, &c)
                     : vxc_poll_once(cli, &members, &status_poll);

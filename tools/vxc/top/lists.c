@@ -15,7 +15,6 @@ enum refresh_step {
     STEP_FIND_NAMESPACE, /* check that the namespace exists; connecting to it would create it */
     STEP_SESSIONS,       /* also shows whether any lock has waiters */
     STEP_LOCKS,
-    STEP_OWN_LOCKS, /* servers before 0.5.0 list only the client's own namespace */
     STEP_CONNECTIONS,
 };
 
@@ -23,7 +22,6 @@ struct vxc_top_lists {
     char *endpoints;
     const char *namespace_filter; /* NULL = all namespaces */
     bool namespace_found, namespace_entered;
-    bool is_upgraded;
     struct vxc_client *client; /* switches to the filtered namespace once it is found */
     uint64_t response_count;
 
@@ -137,7 +135,7 @@ static void on_session_row(struct vxc_top_lists *l, struct vxc_bytes record)
     struct vxc_top_session s;
 
     if (vxc_message_decode(VXC_KIND_SESSION_INFO, vxc_slice_of(record), &m) != VXC_OK ||
-        (l->namespace_filter != NULL && l->is_upgraded && !matches_filter(l, r->namespace_name))) {
+        (l->namespace_filter != NULL && !matches_filter(l, r->namespace_name))) {
         return;
     }
     s = (struct vxc_top_session){.id = r->session,
@@ -155,15 +153,12 @@ static void on_session_row(struct vxc_top_lists *l, struct vxc_bytes record)
 static void on_lock_row(struct vxc_top_lists *l, struct vxc_bytes name, struct vxc_bytes record)
 {
     struct vxc_message m;
-    struct vxc_msg_lock_info *r = &m.lock_info;
+    const struct vxc_msg_lock_info *r = &m.lock_info;
     struct vxc_top_lock lock;
 
     if (vxc_message_decode(VXC_KIND_LOCK_INFO, vxc_slice_of(record), &m) != VXC_OK ||
         r->waiting == 0) {
         return;
-    }
-    if (l->step == STEP_OWN_LOCKS) {
-        r->namespace_name = vxc_slice_of(vxc_text(l->namespace_filter));
     }
     if (l->namespace_filter != NULL && !matches_filter(l, r->namespace_name)) {
         return;
@@ -185,8 +180,7 @@ static void submit(struct vxc_top_lists *l, struct vxc_bytes cursor)
 {
     static const int operations[] = {[STEP_FIND_NAMESPACE] = VXC_CALL_NAMESPACE_LIST,
                                      [STEP_SESSIONS] = VXC_CALL_SESSION_LIST,
-                                     [STEP_LOCKS] = VXC_CALL_LOCK_SEARCH,
-                                     [STEP_OWN_LOCKS] = VXC_CALL_LOCK_LIST};
+                                     [STEP_LOCKS] = VXC_CALL_LOCK_SEARCH};
     struct vxc_request request = l->step == STEP_CONNECTIONS
                                      ? vxc_top_clients_request(l->client_order)
                                      : vxc_request(operations[l->step]);
@@ -285,10 +279,6 @@ static enum refresh_step next_step(struct vxc_top_lists *l)
 {
     const bool is_tenant = (vxc_client_levels(l->client) & VXC_LEVEL_BIT(VXC_LEVEL_OPERATOR)) == 0;
 
-    if (l->step == STEP_LOCKS && l->code == VXC_EKIND) {
-        l->next.is_partial = l->next.is_partial || l->namespace_filter == NULL;
-        return STEP_OWN_LOCKS;
-    }
     if (l->step == STEP_FIND_NAMESPACE && l->code == VXC_OK) {
         enter_namespace(l);
     }
@@ -346,7 +336,7 @@ void vxc_top_lists_free(struct vxc_top_lists *l)
 }
 
 void vxc_top_lists_refresh(struct vxc_top_lists *l, enum vxc_top_session_order order,
-                           enum vxc_top_client_order client_order, bool is_upgraded)
+                           enum vxc_top_client_order client_order)
 {
     if (l->step != STEP_NONE) {
         return;
@@ -355,7 +345,6 @@ void vxc_top_lists_refresh(struct vxc_top_lists *l, enum vxc_top_session_order o
     l->order = order;
     l->rows_read = 0;
     l->has_lock_waiters = false;
-    l->is_upgraded = is_upgraded;
     l->client_order = client_order;
     l->step =
         l->namespace_filter != NULL && !l->namespace_entered ? STEP_FIND_NAMESPACE : STEP_SESSIONS;

@@ -69,10 +69,9 @@ struct vxc_top_lists;
  * Returns NULL if out of memory. */
 struct vxc_top_lists *vxc_top_lists_new(const char *endpoints, const char *namespace_filter);
 void vxc_top_lists_free(struct vxc_top_lists *lists);
-/* Starts a refresh, unless one is in progress. `is_upgraded`: the primary reports each session's
- * namespace. */
+/* Starts a refresh, unless one is in progress. */
 void vxc_top_lists_refresh(struct vxc_top_lists *lists, enum vxc_top_session_order order,
-                           enum vxc_top_client_order client_order, bool is_upgraded);
+                           enum vxc_top_client_order client_order);
 /* Handles received responses. Returns true if no refresh is in progress. */
 bool vxc_top_lists_dispatch(struct vxc_top_lists *lists);
 /* Returns the descriptor and events to poll. Lowers *timeout_ms (-1 = none) to the client's

@@ -210,7 +210,7 @@ static void on_connections(struct vxc_status_poll_row *m, const struct vxc_reply
 }
 
 /* Whether to request the member's connections. Permission is checked first, because a denial would
- * be audited. Older releases reject the request, and list nothing. */
+ * be audited. */
 static bool may_list_connections(const struct vxc_status_poll_row *m)
 {
     return m->data != NULL && m->client != NULL && m->submitted == 0 &&

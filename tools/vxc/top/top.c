@@ -67,12 +67,9 @@ static struct vxc_top_view view_of(struct top *t)
 
 static void start_refresh(struct top *t)
 {
-    const struct vxc_status_poll_row *primary = vxc_top_primary(&t->monitor);
-    const bool is_upgraded = primary == NULL || primary->parsed->state_format >= VXC_FORMAT_ACCESS;
-
     t->refreshed_ms = vxc_clock_now_ms();
     vxc_top_monitor_refresh(&t->monitor, t->client_order);
-    vxc_top_lists_refresh(t->lists, t->order, t->client_order, is_upgraded);
+    vxc_top_lists_refresh(t->lists, t->order, t->client_order);
 }
 
 /* Handles received responses. Returns true if none is outstanding. */

@@ -97,7 +97,7 @@ static int open_snapshot(struct vxc_source *s)
 
 int vxc_source_open(struct vxc_cli *cli, struct vxc_source *s)
 {
-    *s = (struct vxc_source){.cli = cli, .has_expiry = true};
+    *s = (struct vxc_source){.cli = cli};
     return vxc_cli_has(cli, VXC_OPTION_SNAPSHOT) ? open_snapshot(s) : 0;
 }
 
@@ -159,8 +159,7 @@ static int emit_row(const struct paged_read *w, struct vxc_slice first, struct v
     }
     if (w->kind == VXC_ENTRY_OF_COUNTERS && second.size >= NUMBER_SIZE) {
         row.number = (int64_t)vxc_load_u64(second.data);
-    } else if (w->kind == VXC_ENTRY_OF_MAP && !w->is_list && s->has_expiry &&
-               second.size >= NUMBER_SIZE) {
+    } else if (w->kind == VXC_ENTRY_OF_MAP && !w->is_list && second.size >= NUMBER_SIZE) {
         const uint64_t expires_ms = vxc_load_u64(second.data);
         const uint64_t now_ms =
             s->cluster_ms + (s->sampled_ms == 0 ? 0 : vxc_clock_now_ms() - s->sampled_ms);
@@ -235,33 +234,6 @@ static int read_cluster_time(struct vxc_source *s)
     return rv;
 }
 
-/* Falls back to entries without expiry times if the server runs an older release. */
-static int request_page(struct vxc_source *s, struct vxc_request *request, struct vxc_reply *reply)
-{
-    struct vxc_cli *cli = s->cli;
-
-    if (request->what == VXC_ROWS_TIMED_ENTRIES) {
-        int rv = s->sampled_ms == 0 ? read_cluster_time(s) : 0;
-
-        if (rv != 0) {
-            return rv;
-        }
-        request->flags |= vxc_cli_read_flags(cli);
-        vxc_reply_free(&cli->last_reply);
-        rv = vxc_client_call(cli->client, request, &cli->last_reply);
-        *reply = cli->last_reply;
-        if (rv != VXC_EINVAL) {
-            return rv == VXC_OK ? 0 : vxc_cli_fail_code(cli, rv, reply->message);
-        }
-        s->has_expiry = false;
-        request->what = VXC_ROWS_ENTRIES;
-        vxc_cli_print_message(
-            cli, "this server's version does not report expiry times: entries are exported "
-                 "without their TTL");
-    }
-    return vxc_cli_call(cli, request, reply);
-}
-
 static int read_cluster_page(struct paged_read *w)
 {
     struct vxc_source *s = w->source;
@@ -274,12 +246,12 @@ static int read_cluster_page(struct paged_read *w)
     if (!w->is_list) {
         request.name = vxc_bytes_of(w->name);
         request.limit_bytes = VXC_SCAN_PAGE_BYTES_MAX;
-        request.what = w->kind == VXC_ENTRY_OF_MAP && s->has_expiry ? VXC_ROWS_TIMED_ENTRIES
-                                                                    : VXC_ROWS_ENTRIES;
+        request.what = w->kind == VXC_ENTRY_OF_MAP ? VXC_ROWS_TIMED_ENTRIES : VXC_ROWS_ENTRIES;
     }
     vxc_request_set_prefix(&request, vxc_buffer_slice(&w->prefix));
     request.cursor = vxc_bytes(w->cursor.data, w->cursor.size);
-    rv = request_page(s, &request, &reply);
+    rv = request.what == VXC_ROWS_TIMED_ENTRIES && s->sampled_ms == 0 ? read_cluster_time(s) : 0;
+    rv = rv != 0 ? rv : vxc_cli_call(s->cli, &request, &reply);
     if (rv != 0) {
         return rv;
     }

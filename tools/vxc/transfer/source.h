@@ -12,7 +12,6 @@ struct vxc_source {
     struct vxc_cli *cli;
     uint64_t cluster_ms; /* last sampled cluster time */
     uint64_t sampled_ms; /* local time of that sample; 0 = cluster time does not advance */
-    bool has_expiry;     /* map entries come with their expiry time */
     /* only for a snapshot */
     struct vxc_snapshot_unpacked view;
     struct vxc_table *table;

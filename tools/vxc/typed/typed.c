@@ -213,8 +213,8 @@ char vxc_collection_sample_tag(const struct vxc_collection_sample *sample, bool 
     return (char)(!sample->is_tagged ? 0 : tag == 'u' ? 's' : tag);
 }
 
-/* One page usually has the entry. More are needed if a server before 0.5.0 ignores the prefix,
- * and for very long keys, which are ordered only by their first bytes. */
+/* One page usually has the entry. More are needed for very long keys, which are ordered only by
+ * their first bytes. */
 static bool find_expiry(struct vxc_typed *t, const struct vxc_request *request,
                         uint64_t *expires_ms)
 {

@@ -74,8 +74,8 @@ bool vxc_typed_resolve_stored_form(struct vxc_typed *typed, struct vxc_request *
  * message. `location` is the position in a transaction, such as "then[0]", or "". */
 int vxc_typed_encode(struct vxc_typed *typed, struct vxc_request *request, const char *location);
 
-/* Reads a map entry's remaining TTL (0 = none). Returns false if the entry is absent, the lookup
- * fails or the server is too old. Prints nothing. */
+/* Reads a map entry's remaining TTL (0 = none). Returns false if the entry is absent or the lookup
+ * fails. Prints nothing. */
 bool vxc_typed_read_ttl(struct vxc_typed *typed, const struct vxc_request *request,
                         uint64_t *ttl_ms);
 

@@ -2,7 +2,6 @@
 #include "fsm/tenants/limit.h"
 #include "base/text/size.h"
 #include "client/payload/payload.h"
-#include "fsm/command.h"
 #include "fsm/tenants/user.h"
 #include "wire/message.h"
 
@@ -12,17 +11,6 @@
 
 #include <inttypes.h>
 #include <string.h>
-
-/* Checked here, because an older primary would only report an unknown request. */
-static int require_format_with_limits(struct vxc_cli *cli)
-{
-    uint64_t format = 0;
-    const int rv = vxc_cli_status_number(cli, "state_format", &format);
-
-    return rv != 0 || format >= VXC_FORMAT_ACCESS
-               ? rv
-               : vxc_cli_fail_code(cli, VXC_EUNSUPPORTED, VXC_TEXT_NEEDS_FORMAT_3);
-}
 
 /* The argument NAME, not -n, selects the namespace or user that is limited. Connecting to the
  * namespace of -n could create it. */
@@ -81,7 +69,6 @@ static int run_set(struct vxc_cli *cli)
     int rv = parse_resource_and_name(cli, &request);
 
     rv = rv != 0 ? rv : read_limit(cli, &request);
-    rv = rv != 0 ? rv : require_format_with_limits(cli);
     rv = rv != 0 ? rv : vxc_cli_call(cli, &request, &reply);
     if (rv != 0) {
         return rv;
@@ -106,7 +93,6 @@ static int run_remove(struct vxc_cli *cli)
     struct vxc_reply reply;
     int rv = parse_resource_and_name(cli, &request);
 
-    rv = rv != 0 ? rv : require_format_with_limits(cli);
     rv = rv != 0 ? rv : vxc_cli_call(cli, &request, &reply);
     if (rv != 0) {
         return rv;
@@ -148,7 +134,6 @@ static int run_list(struct vxc_cli *cli)
 
     cli->value[VXC_OPTION_NAMESPACE] = vxc_namespace_filter(cli);
     rv = vxc_namespace_require_visible(cli, &namespace_missing);
-    rv = rv != 0 || namespace_missing ? rv : require_format_with_limits(cli);
     if (rv != 0 || namespace_missing) {
         return rv != 0 ? rv : VXC_EXIT_FALSE;
     }

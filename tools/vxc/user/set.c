@@ -337,16 +337,8 @@ static int fail_request(const struct user_change *c, int code)
 static int check_grant_edit(struct user_change *c)
 {
     struct vxc_buffer missing = {0}, texts[2] = {{0}, {0}};
-    uint64_t format = 0;
-    int rv = vxc_cli_status_number(c->cli, "state_format", &format);
+    int rv = fail_on_error(c, put_difference(&missing, &c->removed, &c->before));
 
-    if (rv == 0 && format < VXC_FORMAT_ACCESS) { /* older releases ignore the expected index */
-        return vxc_cli_fail(
-            c->cli, VXC_EXIT_REFUSED,
-            "--add-grant and --remove-grant need state format 3" VXC_TEXT_FORMAT_REMEDY
-            "; until then, list all grants with --grant");
-    }
-    rv = rv != 0 ? rv : fail_on_error(c, put_difference(&missing, &c->removed, &c->before));
     if (rv == 0 && missing.size > 0) {
         rv = vxc_cli_fail(c->cli, VXC_EXIT_FALSE,
                           "the user does not have %s; nothing was changed; its grants: %s",

@@ -2,7 +2,6 @@
 #include "tools/vxc/user/user.h"
 
 #include "client/payload/payload.h"
-#include "fsm/command.h"
 #include "tools/vxc/user/grant.h"
 #include "wire/message.h"
 
@@ -12,26 +11,18 @@
 
 /* ---- remove ---- */
 
-/* The generic client certificate may write in every namespace until it is added as a user. Older
- * releases restore that access when the user is removed. */
+/* The generic client certificate may write in every namespace until it is added as a user. */
 static int report_generic_cert_access(struct vxc_cli *cli, int status)
 {
-    uint64_t format = 0;
-    const int rv =
-        status == VXC_EXIT_DONE ? vxc_cli_status_number(cli, "state_format", &format) : 0;
-
-    if (rv == 0 && format >= VXC_FORMAT_ACCESS) {
+    if (status == VXC_EXIT_DONE) {
         vxc_cli_print_message(
             cli, "the certificate " GENERIC_CLIENT " is now denied and does not regain "
                  "write access; clients that also send a token keep that user's grants");
-    } else if (rv == 0) {
+    } else {
         vxc_cli_warn(
-            "%s" GENERIC_CLIENT
+            "no such user; unless this user existed earlier, the certificate " GENERIC_CLIENT
             " can write to every namespace; to prevent that, run vxc user add " GENERIC_CLIENT
-            ", or start the nodes with --require-auth",
-            status == VXC_EXIT_DONE
-                ? "the certificate "
-                : "no such user; unless this user existed earlier, the certificate ");
+            ", or start the nodes with --require-auth");
     }
     return status;
 }

@@ -48,7 +48,7 @@ static int match_row(struct vxc_view *view, struct vxc_slice name, struct vxc_sl
     (void)record;
     s->is_found = s->name.data == NULL || vxc_slice_equal(name, vxc_slice_of(s->name));
     /* Stop once past the name, except for application nodes, which are listed in join order. Lists
-     * start at the prefix, except on older servers. */
+     * start at the prefix. */
     return s->is_found || (s->subject->kind != VXC_OBJECT_NODE &&
                            vxc_slice_compare(name, vxc_slice_of(s->name)) > 0)
                ? VXC_VIEW_STOP

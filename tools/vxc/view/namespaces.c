@@ -10,7 +10,7 @@
 
 struct namespace_totals {
     struct vxc_buffer name;
-    bool is_measured; /* false if the user may not read it, or the server is too old */
+    bool is_measured; /* false if the user may not read it */
     uint64_t objects, entries, bytes;
     struct vxc_buffer largest; /* "map carts" */
     uint64_t largest_bytes;
@@ -98,7 +98,7 @@ static int read_namespace_usage(struct vxc_view *view)
     const int rv = vxc_view_for_each_row(view, vxc_request(VXC_CALL_NAMESPACE_USAGE), add_usage);
 
     if (rv != 0) {
-        return rv == VXC_EKIND ? VXC_VIEW_STOP : rv;
+        return rv;
     }
     own->is_measured = true;
     for (size_t i = 0; i < count; i++) {

@@ -178,9 +178,7 @@ static int add_namespaces_from_sessions(struct vxc_view *view, struct candidate_
 static int find_candidate_namespaces(struct vxc_view *view, struct candidate_namespaces *c)
 {
     void *data = view->data;
-    /* While rv is VXC_EKIND, fall back to listing all namespaces. A server before 0.5.0 returns
-     * that code for a usage request. */
-    int rv = VXC_EKIND;
+    int rv;
 
     view->data = c;
     if (view->is_operator && c->kind != VXC_OBJECT_NAMESPACE) {
@@ -188,8 +186,7 @@ static int find_candidate_namespaces(struct vxc_view *view, struct candidate_nam
                  ? vxc_view_for_each_row(view, vxc_request(VXC_CALL_NAMESPACE_USAGE),
                                          add_namespace_using_kind)
                  : add_namespaces_from_sessions(view, c);
-    }
-    if (rv == VXC_EKIND) {
+    } else {
         rv =
             vxc_view_for_each_row(view, vxc_request(VXC_CALL_NAMESPACE_LIST), add_listed_namespace);
     }

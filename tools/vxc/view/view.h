@@ -53,8 +53,8 @@ int vxc_view_call(struct vxc_view *view, struct vxc_request request, struct vxc_
 int vxc_view_for_each_row(struct vxc_view *view, struct vxc_request request,
                           vxc_view_row_cb on_row);
 
-/* Builds a list request limited to --prefix. Older servers ignore the prefix, so also check each
- * name with vxc_view_matches_prefix(). */
+/* Builds a list request limited to --prefix. The server compares only the start of a long prefix,
+ * so also check each name with vxc_view_matches_prefix(). */
 struct vxc_request vxc_view_list_request(const struct vxc_cli *cli, int operation);
 bool vxc_view_matches_prefix(const struct vxc_cli *cli, struct vxc_slice name);
 

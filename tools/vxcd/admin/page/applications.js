@@ -79,7 +79,6 @@ views.applications = {
         setNote(
             "nodes-note",
             rows.length === 0 && emptyNote("application nodes", {}, next),
-            olderReleaseNote(data),
             ...pageLinks(route, next, "from"),
         );
         showAddresses(state, route);

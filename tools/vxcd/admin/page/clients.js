@@ -26,11 +26,8 @@ function connectionCells(c) {
 function whyNoConnections(m) {
     if (!m.figures) return `Node ${m.id} does not respond, so its connections are missing. `;
     if (m.clients) return "";
-    const why = {
-        unsupported: `it runs the older release ${m.figures.version}. `,
-        denied: "it denied access. Open its own web UI, log in with a token, or run vxc top. ",
-    };
-    return `The connections of node ${m.id} are missing: ${why[m.clients_error] ?? "it is busy. "}`;
+    const denied = "it denied access. Open its own web UI, log in with a token, or run vxc top. ";
+    return `The connections of node ${m.id} are missing: ${m.clients_error === "denied" ? denied : "it is busy. "}`;
 }
 
 function showConnections(data, byBytes) {

@@ -30,6 +30,6 @@ views.locks = {
         );
         say("locks-count", `${number(data.locks_held)} held, ${number(data.locks_waiting)} waiting`);
         const empty = rows.length === 0 && emptyNote("held locks", route, next);
-        setNote("locks-note", empty, olderReleaseNote(data), ...pageLinks(route, next));
+        setNote("locks-note", empty, ...pageLinks(route, next));
     },
 };

@@ -4,7 +4,7 @@
 
 const at = (id) => document.getElementById(id);
 
-// ---- text; "–" stands for what a node does not tell, as one of an older release ----
+// ---- text; "–" stands for what a node does not tell ----
 
 const UNITS = [
     [86400e3, "d"],
@@ -78,7 +78,7 @@ const namespaceName = (text) => (text ? name(text) : make("em", "", "default"));
 /* A table cell whose nodes are rebuilt when `value` changes. */
 const cell = (value, nodes) => [JSON.stringify(value), nodes];
 
-/* The program, host and pid of a client. One of an older release has only a name. */
+/* The program, host and pid of a client. One that reports no process has only a name. */
 function who({ process: p, owner, name: clientName, node, session }, withName) {
     const fallback = owner || clientName || node;
     if (!p) return [fallback ? name(fallback) : session ? "session " + session : "unnamed"];

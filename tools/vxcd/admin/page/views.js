@@ -48,12 +48,6 @@ function emptyNote(what, route, next) {
     return route.prefix ? `${which} start with “${plain(route.prefix)}”. ` : which + ". ";
 }
 
-function olderReleaseNote(data) {
-    const older = data.members.filter((m) => m.clients_error === "unsupported").map((m) => m.id);
-    const effect = "New sessions have a program, host and pid once all members are upgraded. ";
-    return older.length > 0 && `${nodes(older)} run${older.length > 1 ? "" : "s"} an older release. ${effect}`;
-}
-
 // ---- requests ----
 
 /* With X-Requested-With, a 401 opens no password dialog. */

@@ -9,7 +9,7 @@ static void add_slice(json_t *object, const char *name, struct vxc_slice value)
     web_ui_json_add_text(object, name, vxc_bytes_of(value));
 }
 
-/* Clients of older releases report no process. */
+/* The process is optional in the protocol, and a stored session may have none. */
 static void add_process(json_t *object, struct vxc_slice program, struct vxc_slice host,
                         uint32_t pid)
 {
@@ -178,15 +178,11 @@ void web_ui_set_clients(json_t *member, const struct vxc_reply *reply)
         web_ui_merge_clients(member, reply);
     } else {
         web_ui_json_set(member, "clients_error",
-                        json_string(reply->code == VXC_EDENIED ? "denied"
-                                    : reply->code == VXC_EKIND ? "unsupported"
-                                                               : "failed"));
+                        json_string(reply->code == VXC_EDENIED ? "denied" : "failed"));
     }
 }
 
 bool web_ui_client_list_was_refused(const json_t *member)
 {
-    const char *error = web_ui_json_get_string(member, "clients_error");
-
-    return error[0] != '\0' && strcmp(error, "failed") != 0;
+    return strcmp(web_ui_json_get_string(member, "clients_error"), "denied") == 0;
 }

@@ -25,7 +25,7 @@ json_t *web_ui_sessions_to_json(const struct vxc_reply *reply);
 struct vxc_request web_ui_clients_request(bool by_bytes);
 void web_ui_set_clients(json_t *member, const struct vxc_reply *reply);
 void web_ui_merge_clients(json_t *member, const struct vxc_reply *reply);
-/* Whether the member denied the request or does not support it. */
+/* Whether the member denied the request. */
 bool web_ui_client_list_was_refused(const json_t *member);
 
 #endif
