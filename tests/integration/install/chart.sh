@@ -170,9 +170,8 @@ equal 'without an API server, the defaults have the quota' 1 "$(render a | grep 
 for setting in storage.size=100Gi resources.limits.memory=8Gi; do
     equal "and $setting has none" 0 "$(render a --set $setting | grep -c -e --state-quota)"
 done
-for setting in backup.keepMin=0 image.tag=0.4.0; do
-    equal "$setting omits --backup-keep-min" 0 "$(render a --set $setting | grep -c -e --backup-keep-min)"
-done
+equal 'backup.keepMin=0 omits --backup-keep-min' 0 \
+    "$(render a --set backup.keepMin=0 | grep -c -e --backup-keep-min)"
 
 # ---- as a dependency ----
 

@@ -13,8 +13,8 @@
 install_control_plane
 install_helm
 cd "$work" || exit
-git -C "$repository" archive dfb150954ffeef3c2c3be923e957a9431e29c864 tools/packaging | tar -x ||
-    give_up 'the chart of 0.2.0 is in the git history'
+git -C "$repository" archive "$(releases | cut -d ' ' -f 1)" tools/packaging | tar -x ||
+    give_up 'the released chart is in the git history'
 released=$work/tools/packaging/helm/vertx-cluster
 start_control_plane >start.log 2>&1 || give_up 'the control plane starts' "$(tail start.log kube-apiserver.log)"
 api_port=$(kubectl config view -o 'jsonpath={.clusters[0].cluster.server}' | sed 's/.*://')
@@ -186,8 +186,6 @@ equal 'which keeps the Secrets' "$installed" "$(secrets)"
 check "the Job issues a certificate from Helm's CA" sync --set 'users.web.grants={write:shop}'
 check 'which works' works web
 prune=()
-check 'values that pin the released image are applied' sync --set image.tag=0.2.0
-rejected 'and the Job does not use it' false jq -e '.containers[0].image | endswith(":0.2.0")' pod.json
 
 enter installed
 chart=$released check 'the released chart is installed' deploy vertx-cluster --values values.yaml

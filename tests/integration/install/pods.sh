@@ -26,7 +26,7 @@ render() {
 await_pods() {
     local pod kind
     for pod in "$@"; do
-        for kind in startup liveness readiness; do
+        for kind in liveness readiness; do
             wait_until "$hang_seconds" probe "$pod" "$kind" ||
                 give_up "pod $pod passes its $kind probe" "$(recent_logs)"
         done
@@ -121,8 +121,7 @@ use_network 4
 start_pod 0
 start_pod 1
 eventually 'two of three pods wait' has_logged pod-0 'discovery waiting'
-check 'they pass the startup probe' probe 0 startup
-check 'and the liveness probe' probe 0 liveness
+check 'they pass the liveness probe' probe 0 liveness
 check 'but are not ready' fails probe 0 readiness
 start_pod 2
 await_pods 0 1 2

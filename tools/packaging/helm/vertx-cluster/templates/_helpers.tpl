@@ -79,11 +79,11 @@ if the Service records that they already have it.
     (not (include "vxc.hasVolumes" .)) }}2{{ end -}}
 {{- end -}}
 
-{{/* The value of --backup-keep-min, or nothing. Images before 0.5.0 would reject the option. */}}
+{{/* The value of --backup-keep-min, or nothing. */}}
 {{- define "vxc.keepMin" -}}
 {{- if not (kindIs "invalid" .Values.backup.keepMin) -}}
   {{- int .Values.backup.keepMin | default "" -}}
-{{- else if not (regexMatch "^v?0[.][1-4][.]" (toString .Values.image.tag)) -}}
+{{- else -}}
   {{- include "vxc.defaultKeepMin" . -}}
 {{- end -}}
 {{- end -}}

@@ -62,19 +62,11 @@ containers:
   ports:
   - {name: client, containerPort: 7400}
   - {name: admin, containerPort: 7402}
-  # The StatefulSet controller stops a pod without checking the others. Images before 0.5.0 lack this command, and
-  # Kubernetes then stops the member immediately.
+  # The StatefulSet controller stops a pod without checking the others.
   lifecycle:
     preStop:
       exec:
         command: [vxc, member, await-stop, "--endpoints=127.0.0.1:7400", --wait=1h]
-  # Passes immediately. Images up to 0.2.0 open the admin port only after they have started.
-  startupProbe:
-    httpGet: {path: /livez, port: admin, scheme: HTTPS}
-    periodSeconds: 2
-    timeoutSeconds: 2
-    failureThreshold: 1800
-    terminationGracePeriodSeconds: 30
   # Restarts a node whose event loop hangs for a minute.
   livenessProbe:
     httpGet: {path: /livez, port: admin, scheme: HTTPS}
@@ -82,7 +74,7 @@ containers:
     timeoutSeconds: 3
     failureThreshold: 6
     terminationGracePeriodSeconds: 30
-  # Rollouts and evictions wait for this probe; clients do not. Images before 0.5.0 ignore in_sync.
+  # Rollouts and evictions wait for this probe; clients do not.
   readinessProbe:
     httpGet: {path: "/readyz?in_sync", port: admin, scheme: HTTPS}
     periodSeconds: 5

@@ -37,11 +37,6 @@ other objects, and the pods wait for their Secrets.
 {{- end -}}
 
 {{- define "vxc.secretsJob" -}}
-{{- /* The images of releases before 0.3.0 lack the command. */ -}}
-{{- $values := deepCopy .Values -}}
-{{- if regexMatch `^v?0\.[12]\.` $values.image.tag -}}
-  {{- $_ := set $values.image "tag" "" -}}
-{{- end -}}
 backoffLimit: 4
 # Once the Job is gone, the next `kubectl apply` runs it again, which recreates a deleted Secret.
 ttlSecondsAfterFinished: 600
@@ -53,7 +48,7 @@ template:
     restartPolicy: Never
     containers:
     - name: vxc
-      {{- include "vxc.container" (dict "Values" $values "Chart" .Chart) | nindent 6 }}
+      {{- include "vxc.container" . | nindent 6 }}
       command: [vxc, cert, provision, /var/run/secrets/kubernetes.io/serviceaccount]
       args: [{{ include "vxc.secretsPlan" . | quote }}]
       resources:
