@@ -28,8 +28,6 @@ foreach(line IN LISTS lines)
         set(options TIER packaging)
     elseif(part STREQUAL "upgrade")
         set(options TIER full REQUIRES build.releases)
-    elseif(part STREQUAL "releases")
-        set(options TIER compatibility REQUIRES build.releases)
     elseif(part STREQUAL "suites" OR name STREQUAL "java.vxc-vertx5.portable")
         # Vert.x's own suites use fixed ports, TTLs and lock waits of a few milliseconds, and a reply timeout of 500 ms.
         list(APPEND options SERIAL)
@@ -79,7 +77,7 @@ vxc_add_test(java.balancer TIER full REQUIRES build.java COST 60 SERIAL COMMAND 
 vxc_add_test(java.migration TIER packaging REQUIRES build.java COST 90 SERIAL COMMAND tests/java/migration/run)
 vxc_add_test(java.api TIER compatibility COMPILES LOCK maven REQUIRES build.java COMMAND tests/java/api)
 
-# The tests of each release since 0.2.0, in parts of a few minutes.
+# The tests of each supported release, in parts of a few minutes.
 vxc_add_test(build.released_tests FIXTURE COST 30 REQUIRES build.embedded
     COMMAND tests/java/released/build vxc-client vxc-vertx5 vxc-junit5-vertx5)
 function(vxc_released_tests VERSION MODULE PARTS)
@@ -91,13 +89,9 @@ endfunction()
 file(STRINGS ../lib/releases.txt versions REGEX "^[0-9a-f]")
 list(TRANSFORM versions REPLACE "^[^ ]+ [^ ]+ [^ ]+ ([^ ]+).*" "\\1")
 foreach(version IN LISTS versions)
-    if(version VERSION_GREATER_EQUAL 0.2.0)
-        vxc_released_tests(${version} vxc-client 1)
-        vxc_released_tests(${version} vxc-vertx5 5)
-    endif()
-    if(version VERSION_GREATER_EQUAL 0.3.0)
-        vxc_released_tests(${version} vxc-junit5-vertx5 1)
-    endif()
+    vxc_released_tests(${version} vxc-client 1)
+    vxc_released_tests(${version} vxc-vertx5 5)
+    vxc_released_tests(${version} vxc-junit5-vertx5 1)
 endforeach()
 
 set(embedded REQUIRES build.embedded COMMAND)

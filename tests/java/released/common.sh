@@ -8,14 +8,14 @@
 output=$project/target/released
 exceptions_file=$root/tests/java/released/exceptions.txt
 
-# releases: prints the commit and version of each release since 0.2.0, which has state format 4.
+# releases: prints the commit and version of each supported release.
 releases() {
-    awk '/^[0-9a-f]/ && $3 >= 4 { print $1, $4 }' "$root/tests/lib/releases.txt"
+    awk '/^[0-9a-f]/ { print $1, $4 }' "$root/tests/lib/releases.txt"
 }
 
 # exceptions: prints the version, module and test of each exception.
 exceptions() {
-    awk '/^[^# ]/ { for (i = split($1, versions, ","); i > 0; i--) print versions[i], $2, $3 }' "$exceptions_file"
+    awk '/^[^# ]/ { print $1, $2, $3 }' "$exceptions_file"
 }
 
 # class_path MODULE PATTERN: prints the module's test class path without our artifacts that match.

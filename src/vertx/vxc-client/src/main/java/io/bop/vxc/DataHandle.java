@@ -19,9 +19,6 @@ public abstract class DataHandle<H extends DataHandle<H>> extends Handle<H> {
      * Returns a copy of this handle whose writes take effect only while this grant of the lock lasts. The server checks
      * that atomically with each write, which otherwise fails with {@code ENOTHELD}. Reads are not affected. The lock
      * replaces any that this handle is already fenced by.
-     *
-     * <p>The writes fail with {@code EUNSUPPORTED} until all servers run release 0.4.0 or later and the cluster has
-     * migrated to state format 6.
      */
     public H fencedBy(HeldLock lock) {
         return fencedBy(lock.name(), lock.token());

@@ -26,15 +26,8 @@ final class Fence {
 
     /** Adds what the server's error lacks. */
     VxcException explain(VxcException failure) {
-        switch (failure.error()) {
-            case ENOTHELD:
-                return VxcException.failed(VxcError.ENOTHELD, "the write had no effect, because the lock \"" + lock
+        return failure.error() != VxcError.ENOTHELD ? failure
+                : VxcException.failed(VxcError.ENOTHELD, "the write had no effect, because the lock \"" + lock
                         + "\" is not held with the fencing token " + token + "; acquire it again");
-            case EKIND:
-                return VxcException.failed(VxcError.EUNSUPPORTED, "a condition on a lock needs release 0.4.0 or later,"
-                        + " but the server is older: upgrade all members (see vxc status)");
-            default:
-                return failure;
-        }
     }
 }

@@ -41,7 +41,7 @@ public final class Member {
         return info.text("address");
     }
 
-    /** Returns the member's site, or "" if the responding node's release does not support sites. */
+    /** Returns the member's site. */
     public String site() {
         return info.text("site");
     }

@@ -20,11 +20,6 @@ final class Notices implements CoreListener {
     }
 
     @Override
-    public void serverChanged(ServerInfo server) {
-        client.server(server);
-    }
-
-    @Override
     public void registrationsWithdrawn() {
         client.tell(ClientListener::registrationsWithdrawn);
     }

@@ -12,7 +12,6 @@ public final class ServerInfo {
     private final boolean deltaEvents;
     private final long epoch;
     private final String site;
-    private final boolean sharedLockSessions;
 
     /** @hidden */
     public ServerInfo(long nodeId, byte[] clusterId, String version, boolean primary) {
@@ -27,12 +26,6 @@ public final class ServerInfo {
     /** @hidden */
     public ServerInfo(long nodeId, byte[] clusterId, String version, boolean primary, boolean deltaEvents, long epoch,
             String site) {
-        this(nodeId, clusterId, version, primary, deltaEvents, epoch, site, false);
-    }
-
-    private ServerInfo(long nodeId, byte[] clusterId, String version, boolean primary, boolean deltaEvents, long epoch,
-            String site, boolean sharedLockSessions) {
-        this.sharedLockSessions = sharedLockSessions;
         this.epoch = epoch;
         this.site = site;
         this.nodeId = nodeId;
@@ -48,16 +41,7 @@ public final class ServerInfo {
      * @hidden
      */
     public ServerInfo as(boolean primary) {
-        return new ServerInfo(nodeId, clusterId, version, primary, deltaEvents, epoch, site, sharedLockSessions);
-    }
-
-    /**
-     * Returns a copy with the given value of {@link #hasSharedLockSessions}.
-     *
-     * @hidden
-     */
-    public ServerInfo withSharedLockSessions(boolean shared) {
-        return new ServerInfo(nodeId, clusterId, version, primary, deltaEvents, epoch, site, shared);
+        return new ServerInfo(nodeId, clusterId, version, primary, deltaEvents, epoch, site);
     }
 
     public long nodeId() {
@@ -74,12 +58,12 @@ public final class ServerInfo {
         return version;
     }
 
-    /** Returns the node's epoch: 1 plus the number of site failovers, or 0 if its release does not support sites. */
+    /** Returns the node's epoch: 1 plus the number of site failovers. */
     public long epoch() {
         return epoch;
     }
 
-    /** Returns the node's site, or "" if its release does not support sites. */
+    /** Returns the node's site. */
     public String site() {
         return site;
     }
@@ -94,10 +78,12 @@ public final class ServerInfo {
     }
 
     /**
-     * Whether locks can share a session with other work, which needs state format 6: a queued acquire does not limit
-     * the session's writes, and locks can outlast its grace period.
+     * Whether locks can share a session with other work.
+     *
+     * @deprecated This is true of every server that the client accepts.
      */
+    @Deprecated
     public boolean hasSharedLockSessions() {
-        return sharedLockSessions;
+        return true;
     }
 }

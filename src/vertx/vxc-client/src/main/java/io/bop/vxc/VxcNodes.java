@@ -50,8 +50,7 @@ public final class VxcNodes extends Handle<VxcNodes> {
      * sets, multimaps and counters are destroyed in the same atomic step.
      *
      * <p>It fails with {@code ECONFLICT} until the cluster knows whether any earlier node is alive; retry for up to
-     * their session timeout. It fails with {@code EUNSUPPORTED} or {@code EKIND} until all servers run release 0.3.0 or
-     * later.
+     * their session timeout.
      *
      * @param ephemeral names, or prefixes followed by {@code *}
      */

@@ -115,7 +115,7 @@ public final class VxcOptions {
     /**
      * Sets whether a session that holds a lock outlasts its {@linkplain #closeGraceMs(long) grace period}. It then only
      * {@linkplain ClientListener#registrationsWithdrawn loses its registrations}, and expires after the session
-     * timeout. Requires {@link ServerInfo#hasSharedLockSessions}. Default: false.
+     * timeout. Default: false.
      */
     public VxcOptions locksOutlastGrace(boolean outlast) {
         this.locksOutlastGrace = outlast;
@@ -124,8 +124,7 @@ public final class VxcOptions {
 
     /**
      * Sets how long after the connection closes the server {@linkplain ClientListener#registrationsWithdrawn removes
-     * the registrations} of a session that has not expired. Requires {@link ServerInfo#hasSharedLockSessions}. Default:
-     * 0, which leaves that to the grace period.
+     * the registrations} of a session that has not expired. Default: 0, which leaves that to the grace period.
      */
     public VxcOptions withdrawRegistrationsMs(long delayMs) {
         if (delayMs < 0 || delayMs > 0xffffffffL) {
@@ -195,8 +194,6 @@ public final class VxcOptions {
 
     /**
      * Requests membership and registration events that carry only the change instead of the full list; default false.
-     * A server that does not {@linkplain ServerInfo#supportsDeltaEvents support} them still sends full lists, so
-     * listeners must accept both forms.
      */
     public VxcOptions deltaEvents(boolean enabled) {
         this.deltaEvents = enabled;
@@ -205,7 +202,7 @@ public final class VxcOptions {
 
     /**
      * Makes the maps, sets and multimaps that this client's writes create vanish with their last element; default
-     * false. It has no effect below state format 7.
+     * false.
      *
      * @hidden
      */

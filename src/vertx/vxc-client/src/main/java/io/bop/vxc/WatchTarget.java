@@ -77,8 +77,7 @@ public final class WatchTarget {
 
     /**
      * Returns this map target with events that report {@link WatchEvent#existed} and, if {@code oldValues} is true,
-     * {@link WatchEvent#oldValue}. Watching it fails with {@code EUNSUPPORTED} until all servers run release 0.3.0 or
-     * later and the cluster has migrated to state format 5.
+     * {@link WatchEvent#oldValue}.
      *
      * @throws IllegalStateException if the target is not a map or a key of a map
      */

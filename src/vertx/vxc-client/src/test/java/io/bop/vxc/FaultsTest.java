@@ -85,8 +85,8 @@ class FaultsTest {
     }
 
     private static void greet(Socket socket) throws IOException {
-        socket.getOutputStream().write(reply(read(socket), Kind.HELLO_REPLY, 1L, 0L, 7L, new byte[16], 1L, new byte[0],
-                true, new byte[0], 1L << 24, new byte[0], new byte[0], 1L, 1L, new byte[0], 1L));
+        socket.getOutputStream().write(reply(read(socket), Kind.HELLO_REPLY, 1L, 4096L, 7L, new byte[16], 1L,
+                new byte[0], true, new byte[0], 1L << 24, new byte[0], new byte[0], 1L, 1L, new byte[0], 1L));
     }
 
     /** Answers the next request of that kind with the bytes; others are passed over. */

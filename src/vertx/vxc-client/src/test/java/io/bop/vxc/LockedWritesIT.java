@@ -112,7 +112,6 @@ class LockedWritesIT {
     void fencedWritesTakeEffectOnceAcrossAFailover() {
         start(3);
         VxcCounter counter = holder.counter("c").fencedBy(lock);
-        Wait.until("the state is migrated", () -> of(counter.addAndGet(0).handle((sum, failure) -> failure == null)));
         Vxcd primary = servers[(int) holder.server().nodeId() - 1];
         List<CompletionStage<Long>> sums = new ArrayList<>();
         for (int i = 0; i < 400; i++) {
@@ -138,13 +137,6 @@ class LockedWritesIT {
         acquireInNewClient();
         old.forEach(each -> assertRejected(VxcError.ENOTHELD, "\"l\"", holder.set("s").fencedBy(each).add(KEY)));
         assertTrue(of(holder.set("s").fencedBy(lock).add(KEY)));
-    }
-
-    @Test
-    void aHeldStateFormatRejectsFencedWrites() {
-        start(1, "--state-format", "5");
-        assertRejected(VxcError.EUNSUPPORTED, "--state-format", holder.map("m").fencedBy(lock).put(KEY, KEY));
-        assertNull(of(holder.map("m").fencedBy(lock).get(KEY)));
     }
 
     @Test

@@ -1,11 +1,7 @@
 package io.bop.vxc;
 
-import static io.bop.vxc.Failure.failure;
 import static io.bop.vxc.testing.Wait.of;
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bop.vxc.testing.Vxcd;
 import io.bop.vxc.testing.Wait;
@@ -78,22 +74,5 @@ abstract class MapChanges {
         Changes changes = new Changes();
         of(client.watch(target, changes));
         return changes;
-    }
-
-    /** Waits for the migration to state format 5. */
-    Changes watchOnceSupported(WatchTarget target) {
-        Changes changes = new Changes();
-        Wait.until("the watch is supported",
-                () -> of(client.watch(target, changes).handle((watch, failure) -> failure == null)));
-        return changes;
-    }
-
-    void assertUnsupported(String remedy) {
-        long watches = of(client.cluster().sessions()).get(0).watches();
-        VxcException failure = failure(client.watch(MAP.withChanges(false), new Changes()));
-        assertEquals(VxcError.EUNSUPPORTED, failure.error());
-        assertFalse(failure.isUnknown());
-        assertTrue(failure.getMessage().contains(remedy), failure.getMessage());
-        assertEquals(watches, of(client.cluster().sessions()).get(0).watches());
     }
 }

@@ -41,7 +41,7 @@ class MapChangesIT extends MapChanges {
     @Test
     void oldValuesHaveNoGapAcrossAFailover() {
         connect(Vxcd.cluster(directory, 3));
-        Changes changes = watchOnceSupported(MAP.withChanges(true));
+        Changes changes = watch(MAP.withChanges(true));
         Vxcd primary = nodes[(int) client.server().nodeId() - 1];
         List<String> expected = new ArrayList<>();
         List<CompletionStage<Void>> puts = new ArrayList<>();
@@ -55,11 +55,5 @@ class MapChangesIT extends MapChanges {
         }
         puts.forEach(put -> of(put));
         assertEquals(expected, changes.take(expected.size()));
-    }
-
-    @Test
-    void aHeldStateFormatRejectsTheWatch() {
-        connect(Vxcd.alone(directory.resolve("1"), "--state-format", "4"));
-        assertUnsupported("--state-format");
     }
 }

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Revoked and renewed tokens, against real nodes of any version that has users. */
+/** Revoked and renewed tokens, against real nodes. */
 abstract class Renewal {
     static final byte[] KEY = {'k'};
 
@@ -55,9 +55,6 @@ abstract class Renewal {
         }
     }
 
-    /** The directory of vxcd. */
-    abstract Path programs();
-
     @AfterEach
     void closeAll() throws Exception {
         while (!open.isEmpty()) {
@@ -66,7 +63,7 @@ abstract class Renewal {
     }
 
     Vxcd[] start(int count) {
-        Vxcd[] nodes = Vxcd.cluster(programs(), directory, count);
+        Vxcd[] nodes = Vxcd.cluster(directory, count);
         for (Vxcd node : nodes) {
             open.push(node);
         }

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bop.vxc.testing.Authority;
-import io.bop.vxc.testing.Project;
 import io.bop.vxc.testing.Users;
 import io.bop.vxc.testing.Vxcd;
 import io.bop.vxc.testing.Wait;
@@ -21,14 +20,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
-/** Against this version, with certificates and limits too. */
+/** With certificates and limits too. */
 class RenewalIT extends Renewal {
     private Authority authority;
-
-    @Override
-    Path programs() {
-        return Project.programs();
-    }
 
     private void startWithTls() {
         authority = new Authority(directory.resolve("ca"));

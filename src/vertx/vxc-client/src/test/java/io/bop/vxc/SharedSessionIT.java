@@ -56,7 +56,6 @@ class SharedSessionIT {
     @Test
     void queuedAcquiresBlockNeitherWritesNorReleases() {
         connect(0);
-        assertTrue(client.server().hasSharedLockSessions(), "the first client of a new cluster");
         HeldLock held = Wait.of(client.lock("l").acquire(0)).get();
         List<CompletionStage<Optional<HeldLock>>> waiters = new ArrayList<>();
         for (int i = 0; i < WAITERS; i++) {

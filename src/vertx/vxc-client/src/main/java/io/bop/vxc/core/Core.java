@@ -276,7 +276,7 @@ public final class Core {
 
     /** Returns whether locks rely on the session timeout alone, whatever happens to the connection. Thread-safe. */
     public boolean locksIgnoreClose() {
-        return session.locksIgnoreClose();
+        return session.locksOutlastGrace;
     }
 
     // ---- denied access ----
@@ -639,12 +639,11 @@ public final class Core {
             session.graceAcknowledged();
         } else if (frame.requestId == membersId && membersId != 0) {
             membersId = 0;
-            refusals.ofMembers(m, membersRequest, handshake.authenticated);
+            refusals.ofMembers(m, membersRequest);
             denial.end();
             if (refusals.endDeniedSession(phase == Phase.SESSION)) {
                 becomeReady(nowMs);
             }
-            handshake.authenticated = true;
             takeMembers(m);
             if (phase == Phase.HELLO) { // the list was all that this node could offer
                 throw redirected();
@@ -668,7 +667,6 @@ public final class Core {
             return;
         }
         search.greeted(node, m.text("primary_address"));
-        requests.setServerKeepsOrder(Handshake.keepsOrder(m));
         if (m.bytes("refusal").length > 0) {
             throw refusals.notAdmitted(VxcError.EDENIED, Replies.refusal(m));
         }
@@ -689,19 +687,11 @@ public final class Core {
         return search.redirected(primaryAddress());
     }
 
-    /** The node repeats its hello reply when the cluster gets its id or a feature. */
+    /** The node repeats its hello reply when the cluster gets its id. */
     private void takeRepeatedHello(Message m, long nowMs) {
-        requests.setServerKeepsOrder(Handshake.keepsOrder(m));
-        if (phase == Phase.SESSION) {
-            search.greeted(server().withSharedLockSessions(Handshake.hasSharedLocks(m)), primaryAddress());
-        } else if (mayWrite()) { // otherwise a real reply will follow
-            boolean hadSharedLocks = server().hasSharedLockSessions();
+        if (mayWrite()) { // otherwise a real reply will follow
             search.greeted(handshake.accept(m), m.text("primary_address"));
             askMembers(nowMs);
-            if (server().hasSharedLockSessions() != hadSharedLocks) {
-                session.servedBy(server());
-                listener.serverChanged(server());
-            }
         }
     }
 
@@ -711,13 +701,8 @@ public final class Core {
         patience.ready(server().nodeId());
         tellGrace();
         denial.suspend();
-        if (isAuthenticated()) {
-            requests.sendWaiting(nowMs);
-            askMembers(nowMs);
-        } else {
-            askMembers(nowMs); // first, so that a follower that denies it fails no call
-            requests.sendWaiting(nowMs);
-        }
+        requests.sendWaiting(nowMs);
+        askMembers(nowMs);
         listener.connected(server(), session.id());
     }
 
@@ -729,7 +714,7 @@ public final class Core {
 
     private void takeMembers(Message m) {
         if (m.kind != Kind.PAGE_REPLY) {
-            return; // an older server has no list
+            return; // after an error, the next periodic request suffices
         }
         List<String> addresses = new ArrayList<>();
         Set<String> sites = new HashSet<>();
@@ -754,7 +739,6 @@ public final class Core {
             return;
         }
         session.granted(m, server().epoch());
-        session.servedBy(server());
         session.renew(sessionRequest, nowMs);
         sessionRequest = null;
         denial.end();
@@ -856,11 +840,6 @@ public final class Core {
     /** Since when a ping has been unanswered on a ready connection; {@code Long.MAX_VALUE} if none is. */
     public long unansweredSinceMs() {
         return patience.unansweredSinceMs();
-    }
-
-    /** Whether the server of a ready connection is known to have accepted the credentials. */
-    public boolean isAuthenticated() {
-        return handshake.authenticated || session.isOpen();
     }
 
     /** Returns whether the client is leaving this server because it is not the primary. */

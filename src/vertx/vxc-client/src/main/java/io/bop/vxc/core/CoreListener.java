@@ -16,11 +16,6 @@ public interface CoreListener {
 
     void disconnected(String reason);
 
-    /** {@link ServerInfo#hasSharedLockSessions} has changed since {@link #connected}. */
-    default void serverChanged(ServerInfo server) {
-        // the core itself has adapted
-    }
-
     /** The server removed the session's registrations while it had no connection. Follows {@link #connected}. */
     default void registrationsWithdrawn() {
         // it happens only after Core.setWithdrawMs or Core.setLocksOutlastGrace

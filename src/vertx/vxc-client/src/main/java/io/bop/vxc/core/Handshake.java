@@ -25,7 +25,7 @@ final class Handshake {
     private static final long FEATURE_CLUSTER_ID = 128; // the reply is repeated as an event when the cluster has an id
     private static final long FEATURE_SESSION = 256; // a session request follows, so the primary must be ready
     private static final long FEATURE_RESUME = 512; // that request is a resume
-    private static final long FEATURE_SHARED_LOCKS = 1024; // see ServerInfo.hasSharedLockSessions()
+    private static final long FEATURE_SHARED_LOCKS = 1024; // the floor may pass a queued acquire
     private static final long FEATURE_CLOSING = 2048; // the node announces a deliberate close
     private static final long FEATURE_ORDER = 4096; // the node keeps the session's writes in order
     private static final long FEATURE_TRANSIENT = 8192; // objects that a write creates vanish when they are empty
@@ -38,7 +38,6 @@ final class Handshake {
     private byte[] token = NONE;
     boolean anonymous; // the next hello has neither the namespace nor the token
     boolean provisional; // the node had no cluster id yet, so it must be greeted again before it is used as primary
-    boolean authenticated; // confirmed by the reply or, by servers of version 0.1, by a later one
     boolean deltaEvents;
     boolean transientObjects;
     long maxStalenessMs;
@@ -99,6 +98,7 @@ final class Handshake {
         if (reply.kind != Kind.HELLO_REPLY) {
             throw VxcException.failed(VxcError.EPROTO, "unexpected response to the handshake: " + reply.kind);
         }
+        requireWriteOrder(reply);
         if (check != null) {
             check.verify(reply.bytes("cluster_id"), reply.number("epoch"));
             provisional = !reply.truth("primary") && !ClusterCheck.isIdentified(reply.bytes("cluster_id"));
@@ -108,17 +108,23 @@ final class Handshake {
             anonymous = false;
             return null;
         }
-        authenticated = reply.number("levels") != 0;
         return new ServerInfo(reply.number("node_id"), reply.bytes("cluster_id"), reply.text("server_version"),
                 reply.truth("primary"), (reply.number("features") & FEATURE_DELTA_EVENTS) != 0, reply.number("epoch"),
-                reply.text("site")).withSharedLockSessions(hasSharedLocks(reply));
+                reply.text("site"));
     }
 
-    static boolean keepsOrder(Message reply) {
-        return (reply.number("features") & FEATURE_ORDER) != 0;
-    }
-
-    static boolean hasSharedLocks(Message reply) {
-        return (reply.number("features") & FEATURE_SHARED_LOCKS) != 0;
+    /**
+     * Refuses a node that would not keep writes in order. The client retries, because a new cluster of release 0.5.0
+     * also withholds the feature for a moment. A node without a cluster id has no state yet, and serves no write on
+     * this connection.
+     */
+    private static void requireWriteOrder(Message reply) {
+        if ((reply.number("features") & FEATURE_ORDER) == 0
+                && (reply.truth("primary") || ClusterCheck.isIdentified(reply.bytes("cluster_id")))) {
+            throw VxcException.failed(VxcError.EUNSUPPORTED, "node " + Long.toUnsignedString(reply.number("node_id"))
+                    + " (release " + reply.text("server_version") + ") is not supported, because its cluster has a"
+                    + " state format below 7: upgrade all servers to release 0.5.0 or later, remove --state-format,"
+                    + " and start every member");
+        }
     }
 }

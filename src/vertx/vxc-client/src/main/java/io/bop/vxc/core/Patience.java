@@ -143,7 +143,7 @@ final class Patience {
 
     /**
      * While data arrives instead of a pong or the response to a resume, the server must still hear from the client.
-     * Every release accepts a pong for that, and does not respond.
+     * The server accepts a pong for that, and does not respond.
      */
     private long keepaliveDueMs(Phase phase) {
         return session.isOpen() && (ping != null || phase == Phase.SESSION) && heardMs > sentMs && out.isEmpty()

@@ -77,8 +77,7 @@ final class Pending {
         return sent && !read ? VxcException.unknown(VxcError.ENOMEM, text) : VxcException.failed(VxcError.ENOMEM, text);
     }
 
-    int flags(boolean staleAllowed) {
-        return Frame.REQUEST | (sequence != 0 ? Frame.SEQUENCED : 0)
-                | (read && call.stale && staleAllowed ? Frame.STALE : 0);
+    int flags() {
+        return Frame.REQUEST | (sequence != 0 ? Frame.SEQUENCED : 0) | (read && call.stale ? Frame.STALE : 0);
     }
 }

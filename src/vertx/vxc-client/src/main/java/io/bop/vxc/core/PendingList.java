@@ -21,7 +21,6 @@ final class PendingList {
     private final Set<Pending> queued = new LinkedHashSet<>();
     private final SendWindow window;
     final Lanes lanes = new Lanes();
-    boolean floorPassesQueued; // the server supports that
     private Pending first;
     private Pending last;
     private Pending next;
@@ -174,7 +173,7 @@ final class PendingList {
     }
 
     private void trim() {
-        while (!unanswered.isEmpty() && (unanswered.peek().ended || floorPassesQueued && unanswered.peek().wasQueued)) {
+        while (!unanswered.isEmpty() && (unanswered.peek().ended || unanswered.peek().wasQueued)) {
             unanswered.poll();
         }
     }

@@ -134,11 +134,6 @@ final class PrimarySearch {
 
     // ---- stale reads ----
 
-    /** A release without sites would ignore a staleness limit, so it gets linearizable reads. */
-    boolean allowsStaleReads() {
-        return maxStalenessMs == 0 || server.epoch() != 0;
-    }
-
     void primaryNeeded(long nowMs) {
         settledMs = nowMs;
     }

@@ -12,8 +12,8 @@ import java.util.Set;
  * What an error reply means for a call, the session and the connection.
  *
  * <p>EDENIED has two causes. A missing permission fails one request. Failed authentication ends the connection, and
- * the session is kept for a renewed credential. Servers of version 0.1 do not report it in the hello reply, so it is
- * recognized by the member list, which every authenticated client may read.
+ * the session is kept for a renewed credential. If a credential is revoked after the hello, the member list reveals
+ * that, because every authenticated client may read it.
  */
 final class Refusals {
     /** The state machine or deterministic validation produces these errors, so they hold for all attempts of a call. */
@@ -61,15 +61,13 @@ final class Refusals {
      * The member list was answered.
      *
      * @param request the receipt of its request
-     * @param authenticated whether the hello reply confirmed the authentication
      * @throws VxcException the connection must be dropped
      */
-    void ofMembers(Message m, Output.Receipt request, boolean authenticated) {
+    void ofMembers(Message m, Output.Receipt request) {
         if (Replies.error(m) == VxcError.EDENIED) {
             requests.retryRejected(p -> p.receipt.isAfter(request)); // denied as well
-            throw authenticated ? VxcException.failed(VxcError.ECLOSED, "the user was modified, so the client must"
-                    + " authenticate again")
-                    : notAdmitted(VxcError.EDENIED, Replies.text(m));
+            throw VxcException.failed(VxcError.ECLOSED,
+                    "the user was modified, so the client must authenticate again");
         }
     }
 
@@ -171,10 +169,6 @@ final class Refusals {
                     fail(p, error, text);
                 }
                 break;
-            case EKIND:
-            case EUNSUPPORTED:
-                takeUnsupported(p, error, text);
-                break;
             case ESESSION:
                 takeSessionGone(p, text);
                 break;
@@ -187,17 +181,6 @@ final class Refusals {
                 fail(p, error, text);
                 break;
         }
-    }
-
-    /** The state format never decreases, so no earlier attempt has added a watch that this primary cannot add. */
-    private void takeUnsupported(Pending p, VxcError error, String text) {
-        if (p.kind != Kind.WATCH_CHANGES) {
-            fail(p, error, text);
-            return;
-        }
-        requests.fail(p, VxcException.failed(VxcError.EUNSUPPORTED, error == VxcError.EUNSUPPORTED ? text
-                : "a watch of map changes needs release 0.3.0 or later, but the primary is older: upgrade all members"
-                        + " (see vxc status)"));
     }
 
     /** For an acquire that the floor has passed, this means that it neither waits nor holds the lock. */

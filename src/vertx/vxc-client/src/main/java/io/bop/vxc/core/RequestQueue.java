@@ -20,8 +20,8 @@ import java.util.function.Predicate;
  * disconnect, those that can be retried are resent in order. The floor in each sequenced request is at most one less
  * than the oldest unanswered sequence number.
  *
- * <p>A queued acquire stays here until its outcome arrives, but holds back the floor only before state format 6. After
- * a disconnect it is resent, which reattaches it to its place in the lock's queue.
+ * <p>A queued acquire stays here until its outcome arrives, but does not hold back the floor. After a disconnect it
+ * is resent, which reattaches it to its place in the lock's queue.
  */
 final class RequestQueue implements SendQueue.Owner {
     /** Supplies the session, and learns how calls end, before their callers do. */
@@ -57,7 +57,7 @@ final class RequestQueue implements SendQueue.Owner {
     RequestQueue(Output out, PrimarySearch search, Random random, Observer observer) {
         this.search = search;
         this.observer = observer;
-        queue = new SendQueue(pending, window, out, search, random, this);
+        queue = new SendQueue(pending, window, out, random, this);
     }
 
     // ---- sending ----
@@ -99,31 +99,13 @@ final class RequestQueue implements SendQueue.Owner {
         return observer.takeSequence();
     }
 
-    void setServerKeepsOrder(boolean keeps) {
-        window.serverKeepsOrder = keeps;
-    }
-
     /** Precedes the handling of a successful response of this many bytes. */
     void answered(Pending p, int size, long nowMs) {
         window.answered(p, size, nowMs);
-        if (queue.isStopped() && !window.serverKeepsOrder && p.sequence != 0) {
-            failOvertaken(p);
-        }
     }
 
     void answeredLate() {
         window.answeredLate();
-    }
-
-    /** A write whose earlier attempt may have been applied is still retried, to learn its outcome. */
-    private void failOvertaken(Pending write) {
-        for (Pending p = pending.first(), next; p != null && p != write; p = next) {
-            next = p.next;
-            if (p.sequence != 0 && !p.call.isInternal() && !p.mayHaveExecuted()) {
-                fail(p, VxcException.failed(VxcError.EBUSY, "the server was busy and has since accepted a later write,"
-                        + " so a retry would change their order; this write had no effect"));
-            }
-        }
     }
 
     /** The acquire waits for its lock, and its outcome will be an event. */
@@ -135,10 +117,6 @@ final class RequestQueue implements SendQueue.Owner {
             p.wasQueued = true;
             p.call.releaseSlot();
         }
-    }
-
-    void setFloorPassesQueued(boolean passes) {
-        pending.floorPassesQueued = passes;
     }
 
     /** Returns the queued acquires with a deadline up to this one to the list, to be resent or failed. */

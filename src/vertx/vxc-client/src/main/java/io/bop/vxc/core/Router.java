@@ -344,16 +344,15 @@ public final class Router implements ClusterCheck {
             searchBeganMs = NEVER;
             redirect.clear();
         }
-        memory.raise(epoch, Math.max(reportedEpoch, 1));
+        memory.raise(epoch, reportedEpoch);
     }
 
     /**
-     * Checks a node's epoch, in which 0 stands for a release without sites and counts as 1.
+     * Checks a node's epoch.
      *
      * @throws VxcException EFOREIGN: a higher one has been seen
      */
-    public void verifyEpoch(Endpoint endpoint, long reported) {
-        long nodeEpoch = Math.max(reported, 1);
+    public void verifyEpoch(Endpoint endpoint, long nodeEpoch) {
         long highest = epoch();
         if (nodeEpoch < highest) {
             outdated = "no usable node in epoch " + highest + ": " + endpoint + " is in the older epoch " + nodeEpoch

@@ -37,7 +37,6 @@ final class SendQueue {
     private final PendingList pending;
     private final SendWindow window;
     private final Output out;
-    private final PrimarySearch search;
     private final Random random;
     private final Owner owner;
     private long retryMs = NONE; // when sending returns to the front
@@ -47,11 +46,10 @@ final class SendQueue {
     private Pending close; // the latest request to close the session
     private long outstandingSinceMs;
 
-    SendQueue(PendingList pending, SendWindow window, Output out, PrimarySearch search, Random random, Owner owner) {
+    SendQueue(PendingList pending, SendWindow window, Output out, Random random, Owner owner) {
         this.pending = pending;
         this.window = window;
         this.out = out;
-        this.search = search;
         this.random = random;
         this.owner = owner;
     }
@@ -122,12 +120,11 @@ final class SendQueue {
             pending.assign(p, owner.takeSequence());
         }
         if (!p.read) {
-            floor = window.raisesFloor() ? pending.floor() : Math.min(floor, pending.floor());
+            floor = pending.floor();
         }
         int id = out.nextRequestId();
         try {
-            out.add(Frame.encode(p.flags(search.allowsStaleReads()), p.kind.number, id, p.sequence, floor,
-                    p.call.payload));
+            out.add(Frame.encode(p.flags(), p.kind.number, id, p.sequence, floor, p.call.payload));
         } catch (VxcException tooBig) {
             owner.fail(p, tooBig);
             return;

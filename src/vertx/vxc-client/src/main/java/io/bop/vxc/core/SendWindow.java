@@ -34,13 +34,11 @@ final class SendWindow {
         }
     }
 
-    boolean serverKeepsOrder;
     private final Load sent = new Load();
     private final Load waiting = new Load();
     private long readBytes; // the expected size of a response
     private long writeBytes;
     private long moreReads; // that may be in flight, beyond the minimum
-    private long writesSinceFloor; // sent since the floor was last allowed to advance
     private long bytesMax = Limits.WINDOW_BYTES_FIRST;
     private long latencyMs; // of the latest response
     private long roundTripMs; // of one without a queue
@@ -68,9 +66,6 @@ final class SendWindow {
 
     /** Follows {@link #count} when a request has been written. */
     void sent(Pending p, long nowMs) {
-        if (!p.read) {
-            writesSinceFloor = serverKeepsOrder || sent.writes == 1 ? sent.writes : writesSinceFloor + 1;
-        }
         p.windowBytes = bytes();
         p.otherReads = sent.dataReads - 1;
         p.writtenMs = nowMs;
@@ -98,11 +93,6 @@ final class SendWindow {
 
     // ---- the limits ----
 
-    /** Whether the next write may carry a higher floor than those in flight. */
-    boolean raisesFloor() {
-        return serverKeepsOrder || sent.writes == 0;
-    }
-
     /** Whether this call, the next one, must wait for a response. */
     boolean isFull(Pending p) {
         // Closing has no sequence number, so it would pass a write that the server refuses.
@@ -112,11 +102,10 @@ final class SendWindow {
         if (p.read && p.onData && sent.dataReads >= Limits.WINDOW_READS_MIN + moreReads) {
             return true; // a burst of reads can have much larger responses than the reads before it
         }
-        long cached = raisesFloor() ? sent.writes : writesSinceFloor;
         // A stall looks like a long round trip, so the queue that it has allowed is drained to measure again.
         long limit = raisedMs != NONE && latencyMs >= 2 * roundTripMs ? Limits.WINDOW_BYTES_MIN : bytesMax;
         return bytes() >= Math.min(limit, Limits.PENDING_BYTES_MAX) || (p.sequence != 0 || p.needsSequence)
-                && (cached >= Limits.PENDING_MAX || cached * writeBytes >= Limits.RESPONSE_CACHE_BYTES);
+                && (sent.writes >= Limits.PENDING_MAX || sent.writes * writeBytes >= Limits.RESPONSE_CACHE_BYTES);
     }
 
     // ---- measuring ----

@@ -1,7 +1,6 @@
 package io.bop.vxc.core;
 
 import io.bop.vxc.Limits;
-import io.bop.vxc.ServerInfo;
 import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcException;
 import io.bop.vxc.wire.Kind;
@@ -23,10 +22,9 @@ final class Session {
     private EventCursor cursor = new EventCursor();
 
     boolean keepLostLocks; // the application releases them
-    boolean locksOutlastGrace; // requested from the server
+    volatile boolean locksOutlastGrace; // requested from the server
     long withdrawMs; // how long its registrations outlive a closed connection; 0 = as long as it does
     long markMs; // how long after a closed connection its node is marked; 0 = never
-    private volatile boolean locksIgnoreClose; // the server honors locksOutlastGrace
     private boolean wanted; // to be opened or resumed when connected
     private boolean lost; // the server no longer has it
     private boolean closing; // by the application, so its end is not a loss
@@ -107,7 +105,7 @@ final class Session {
         }
         cursor.granted(reply, id == 0);
         id = reply.number("session");
-        epoch = Math.max(serverEpoch, 1);
+        epoch = serverEpoch;
         leaseMs = reply.number("timeout_ms");
         if (reply.bytes("secret").length > 0) {
             secret = reply.bytes("secret");
@@ -117,15 +115,6 @@ final class Session {
         if (reply.truth("resync")) {
             listener.resync(reply.number("index"));
         }
-    }
-
-    /**
-     * Adopts the features of the primary to which the session is attached. A hello alone proves nothing, because an
-     * unconditional expiry from before the migration may still be in flight.
-     */
-    void servedBy(ServerInfo server) {
-        locksIgnoreClose = locksOutlastGrace && server.hasSharedLockSessions();
-        requests.setFloorPassesQueued(server.hasSharedLockSessions());
     }
 
     void reportWithdrawal(long index) {
@@ -235,7 +224,7 @@ final class Session {
     /** Completes an acquire, unless the session may have expired since the lock was granted. */
     void deliverGrant(Pending p, Message reply, long nowMs) {
         if (p.sequence != 0 && isOpen()) {
-            if (doubtful || nowMs >= lease.endMs(leaseMs, !locksIgnoreClose)) {
+            if (doubtful || nowMs >= lease.endMs(leaseMs, !locksOutlastGrace)) {
                 requests.retry(p, true, nowMs); // the response repeats the grant and renews the lease
                 return;
             }
@@ -398,7 +387,7 @@ final class Session {
     }
 
     private boolean closeCounts() {
-        return closeMayCount(!locks.isEmpty()) && !(locksIgnoreClose && locks.hasUsable());
+        return closeMayCount(!locks.isEmpty()) && !(locksOutlastGrace && locks.hasUsable());
     }
 
     /**
@@ -406,11 +395,7 @@ final class Session {
      * only for a client that can lose something exclusive by it: locks, or work for which it wants an advance warning.
      */
     private boolean closeMayCount(boolean withLocks) {
-        return withLocks && !locksIgnoreClose || (locksOutlastGrace ? graceMsMin != 0 : lease.warnsAhead());
-    }
-
-    boolean locksIgnoreClose() {
-        return locksIgnoreClose;
+        return locksOutlastGrace ? graceMsMin != 0 : withLocks || lease.warnsAhead();
     }
 
     /** Updates {@link #mayBeOver}. It must follow every change before the I/O thread sleeps. */

@@ -500,7 +500,7 @@ public final class Connection {
                 drop(e, nowMs);
                 return;
             }
-            if (core.isReady() && core.isAuthenticated() && !core.isSearching()) {
+            if (core.isReady() && !core.isSearching()) {
                 router.found();
             }
             if (got < room && !toEnd) {

@@ -147,7 +147,6 @@ class CoreTest {
         assertEquals(2, second.frame.sequence);
         assertEquals(0, second.frame.floor, "the first has no answer yet");
         peer.number(first, 11, 1);
-        peer.migrate(1024 | 4096);
         peer.add("c");
         peer.send();
         assertEquals(1, peer.take(Kind.COUNTER_ADD).frame.floor);
@@ -326,7 +325,7 @@ class CoreTest {
         peer.connect();
         Asked hello = peer.take(Kind.HELLO);
         assertEquals(7631, hello.message.number("features"));
-        peer.reply(hello, Kind.HELLO_REPLY, 1L, 1L, 7L, new byte[16], 1L, Peer.NONE, true, Peer.NONE, 1L << 24,
+        peer.reply(hello, Kind.HELLO_REPLY, 1L, 4097L, 7L, new byte[16], 1L, Peer.NONE, true, Peer.NONE, 1L << 24,
                 Peer.NONE, Peer.NONE, 1L, 1L, Peer.NONE, 1L);
         peer.answerSession();
         assertTrue(peer.core.server().supportsDeltaEvents());
@@ -642,7 +641,7 @@ class CoreTest {
     }
 
     @Test
-    void aQueuedAcquireHoldsTheFloorAndIsAskedAgainAfterABreak() {
+    void aQueuedAcquireBelowTheFloorIsAskedAgainAfterABreak() {
         peer.wantSession(0);
         peer.ready();
         Noted waits = peer.acquire("l", -1);
@@ -651,7 +650,7 @@ class CoreTest {
         peer.add("c");
         peer.send();
         Asked add = peer.take(Kind.COUNTER_ADD);
-        assertEquals(0, add.frame.floor);
+        assertEquals(1, add.frame.floor);
         peer.number(add, 12, 1);
         peer.disconnect();
         peer.ready();

@@ -145,19 +145,13 @@ class LeaseTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"true, 0, false, false", "true, 0, true, false", "true, 3000, false, true", "true, 3000, true, false",
-        "false, 0, false, false", "false, 0, true, true", "false, 3000, false, true"})
-    void locksOutlastTheGracePeriodOnceTheServerCanDoThat(boolean migrated, long graceMs, boolean locked,
-            boolean doubts) {
+    @CsvSource({"0, false, false", "0, true, false", "3000, false, true", "3000, true, false"})
+    void locksOutlastTheGracePeriod(long graceMs, boolean locked, boolean doubts) {
         peer.core.setLocksOutlastGrace(true);
         peer.core.doubtAhead(1000, graceMs);
         begin(500);
         if (locked) {
             lock();
-        }
-        if (migrated) {
-            peer.migrate();
-            assertEquals(Collections.singletonList("changed true"), peer.told);
         }
         peer.disconnect();
         silence(4000);

@@ -30,7 +30,6 @@ class OrderingTest {
     void fillTheWindow() {
         peer.wantSession(0);
         peer.ready();
-        peer.migrate(1024 | 4096);
         peer.call(Kind.MAP_PUT, NONE, NONE, new byte[Limits.WINDOW_BYTES_FIRST], 0L, false);
         peer.send();
     }

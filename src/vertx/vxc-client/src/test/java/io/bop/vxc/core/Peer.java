@@ -230,18 +230,8 @@ final class Peer implements CoreListener {
     }
 
     void answerHello(boolean primary, String address) {
-        reply(take(Kind.HELLO), Kind.HELLO_REPLY, 1L, 0L, 7L, new byte[16], 1L, bytes("0.1.0"), primary, bytes(address),
-                1L << 24, NONE, NONE, 1L, 1L, NONE, 1L);
-    }
-
-    /** Announces state format 6. */
-    void migrate() {
-        migrate(1024);
-    }
-
-    void migrate(long features) {
-        event(Kind.HELLO_REPLY, 1L, features, 7L, new byte[16], 1L, NONE, true, NONE, 1L << 24, NONE, NONE, 1L, 1L,
-                NONE, 1L);
+        reply(take(Kind.HELLO), Kind.HELLO_REPLY, 1L, 4096L, 7L, new byte[16], 1L, bytes("0.6.0"), primary,
+                bytes(address), 1L << 24, NONE, NONE, 1L, 1L, NONE, 1L);
     }
 
     void answerSession() {
@@ -260,11 +250,6 @@ final class Peer implements CoreListener {
     @Override
     public void connected(ServerInfo server, long session) {
         told.add("connected " + session);
-    }
-
-    @Override
-    public void serverChanged(ServerInfo server) {
-        told.add("changed " + server.hasSharedLockSessions());
     }
 
     @Override

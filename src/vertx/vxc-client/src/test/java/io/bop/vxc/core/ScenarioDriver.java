@@ -124,9 +124,6 @@ final class ScenarioDriver {
             case "expire":
                 peer.event(Kind.EVENT_SESSION, INDEX, 0L, core.sessionId(), SESSION_EXPIRED);
                 break;
-            case "migrate":
-                peer.migrate(words.length > 1 ? 1024 | 4096 : 1024);
-                break;
             case "closing":
                 peer.event(Kind.EVENT_CLOSING);
                 break;

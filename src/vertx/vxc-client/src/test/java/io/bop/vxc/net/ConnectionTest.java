@@ -55,8 +55,7 @@ class ConnectionTest implements CoreListener {
         boolean silent; // takes everything, says nothing
         int connectionLimit = Integer.MAX_VALUE; // for a resume
         boolean denies; // every hello
-        boolean refuses; // authentication, in the hello reply …
-        boolean released; // … or, as version 0.1 does, in the reply to each later request
+        boolean refuses; // authentication, in the hello reply
 
         Node(int port) {
             this.port = port;
@@ -71,10 +70,10 @@ class ConnectionTest implements CoreListener {
             if (denies && m.kind == Kind.HELLO) {
                 send.accept(reply(frame, Kind.ERROR_REPLY, (long) VxcError.EDENIED.code, 0L, bytes("nobody")));
             } else if (m.kind == Kind.HELLO) {
-                send.accept(reply(frame, Kind.HELLO_REPLY, 1L, 0L, (long) port, new byte[16], 1L, bytes("0.1.0"), leads,
-                        bytes(primary == null || leads ? "" : "10.0.0.1:" + primary.port), 1L << 24,
-                        bytes(refuses && !released ? "unknown token" : ""), bytes(released ? "" : "shop"),
-                        refuses || released ? 0L : 1L, 0L, bytes(""), 1L));
+                send.accept(reply(frame, Kind.HELLO_REPLY, 1L, 4096L, (long) port, new byte[16], 1L,
+                        bytes("0.6.0"), leads, bytes(primary == null || leads ? "" : "10.0.0.1:" + primary.port),
+                        1L << 24, bytes(refuses ? "unknown token" : ""), bytes("shop"), refuses ? 0L : 1L, 1L,
+                        bytes(""), 1L));
             } else if (refuses && m.kind != Kind.PING) {
                 send.accept(reply(frame, Kind.ERROR_REPLY, (long) VxcError.EDENIED.code, 0L,
                         bytes("shop: unknown token")));
@@ -321,11 +320,9 @@ class ConnectionTest implements CoreListener {
         assertEquals(2L, again.outcome);
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aFollowerThatLagsBehindANewTokenFailsNoCall(boolean released) {
+    @Test
+    void aFollowerThatLagsBehindANewTokenFailsNoCall() {
         cluster("10.0.0.1:2", 1, 2);
-        nodes.values().forEach(node -> node.released = released);
         nodes.get(2).refuses = true;
         until(() -> !attempts.isEmpty() && told.size() > 0, 1000);
         Add add = new Add(5000);
@@ -346,16 +343,12 @@ class ConnectionTest implements CoreListener {
         assertEquals(1L, add.outcome);
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aRefusalIsFinalWhenNoPrimaryIsKnown(boolean released) {
+    @Test
+    void aRefusalIsFinalWhenNoPrimaryIsKnown() {
         cluster("10.0.0.1:1,10.0.0.1:2,10.0.0.1:3", 1, 2, 3);
         primary = null;
         nodes.get(3).up = false;
-        nodes.values().forEach(node -> {
-            node.released = released;
-            node.refuses = true;
-        });
+        nodes.values().forEach(node -> node.refuses = true);
         until(core::isDenied, 1000);
         Add add = new Add(5000);
         until(add::isOver, 1);
@@ -393,12 +386,10 @@ class ConnectionTest implements CoreListener {
         assertEquals(2, attempts.size());
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aDeniedClientBacksOffUntilItsCredentialsChange(boolean released) {
+    @Test
+    void aDeniedClientBacksOffUntilItsCredentialsChange() {
         cluster("10.0.0.1:1", 1);
         long[] revision = useCredentials();
-        primary.released = released;
         primary.refuses = true;
         int seconds = 60;
         for (int i = 0; i < 10 * seconds; i++) {

@@ -96,7 +96,7 @@ final class SimulatedSites {
         private Message hello() {
             byte[] id = new byte[16];
             id[0] = (byte) cluster;
-            return new Message(Kind.HELLO_REPLY, 1L, 0L, (long) port, id, 1L, NONE, isPrimary(),
+            return new Message(Kind.HELLO_REPLY, 1L, 4096L, (long) port, id, 1L, NONE, isPrimary(),
                     bytes(primary == null || partitioned ? "" : primary.address()), 1L << 24, NONE, NONE, 1L, epoch,
                     bytes(site), term);
         }

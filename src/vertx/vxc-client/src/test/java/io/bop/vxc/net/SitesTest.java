@@ -2,7 +2,6 @@ package io.bop.vxc.net;
 
 import static java.util.Arrays.asList;
 import static java.util.Collections.emptyList;
-import static java.util.Collections.singletonList;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -218,7 +217,7 @@ class SitesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"1, 1", "0, 1", "1, 0"})
+    @CsvSource({"1, 1", "1, 0"})
     void anOlderEpochIsNeverUsedAgain(long epoch, int cluster) {
         Client client = failedOver();
         a.forEach(node -> {
@@ -340,14 +339,6 @@ class SitesTest {
             assertContains(client.staleRead(), "node ");
             assertTrue(world.nowMs - beganMs < 2 * Limits.PROBE_AFTER_MS);
         }
-    }
-
-    @Test
-    void aReleaseWithoutSitesServesNoLimitedStaleRead() {
-        Client client = localReader();
-        world.nodes.forEach(node -> node.epoch = 0);
-        assertEquals("node 1", client.staleRead());
-        assertEquals("node 2", client(singletonList(b.get(0))).staleRead());
     }
 
     @Test

@@ -127,7 +127,7 @@ class TlsTest {
             Frame frame = Frame.decode(ByteBuffer.wrap(all));
             if (frame.kind == Kind.HELLO.number) {
                 tokens.add(frame.message().text("token"));
-                send(socket, frame, Kind.HELLO_REPLY, 1L, 0L, 7L, new byte[16], 1L, new byte[0], true, new byte[0],
+                send(socket, frame, Kind.HELLO_REPLY, 1L, 4096L, 7L, new byte[16], 1L, new byte[0], true, new byte[0],
                         1L << 24, new byte[0], new byte[0], 1L, 1L, new byte[0], 1L);
             } else if (frame.kind == Kind.COUNTER_GET.number) {
                 send(socket, frame, Kind.NUMBER_REPLY, 1L, 5L, true);

@@ -6,9 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.Paths;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 
 /** The checkout that the tests run in. */
 public final class Project {
@@ -35,20 +33,10 @@ public final class Project {
                 .toAbsolutePath().normalize();
     }
 
-    /** The highest state format of each release that the test covers, by commit. */
-    public static Map<String, Integer> releases() {
-        Map<String, Integer> formats = new LinkedHashMap<>();
-        for (String line : lines(System.getenv().getOrDefault("VXC_TEST_RELEASES", "tests/lib/releases.txt"))) {
-            if (!line.startsWith("#")) {
-                String[] columns = line.split(" ");
-                formats.put(columns[0], Integer.valueOf(columns[2]));
-            }
-        }
-        return formats;
-    }
-
-    /** The directory of vxcd and vxc of a release in tests/lib/releases.txt, which are built on first use. */
-    public static Path releasedPrograms(String commit) {
+    /** The directory of vxcd and vxc of the release in tests/lib/releases.txt, which are built on first use. */
+    public static Path releasedPrograms() {
+        String commit = lines("tests/lib/releases.txt").stream().filter(line -> !line.startsWith("#"))
+                .findFirst().get().split(" ")[0];
         Path programs = file("build/releases/" + commit + "/programs").toAbsolutePath().normalize();
         try {
             if (!Files.isDirectory(programs) && new ProcessBuilder("python3",

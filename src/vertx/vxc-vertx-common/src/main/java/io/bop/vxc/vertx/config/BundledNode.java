@@ -23,7 +23,7 @@ final class BundledNode {
 
     // The class loader is not kept, because a server may outlive the application that started it.
     private final BundledProgram nativeProgram; // null: none for this platform
-    private final BundledProgram portableProgram; // null: the artifact is of an earlier release
+    private final BundledProgram portableProgram; // null: the artifact lacks it
     private final URL jvmOptions;
     private final URL descriptor;
     private final UnaryOperator<String> properties;

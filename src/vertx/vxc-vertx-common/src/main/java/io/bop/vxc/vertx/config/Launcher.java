@@ -12,7 +12,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
-/** Starts the processes of a node. Newer options are passed as variables, which older releases of vxcd ignore. */
+/** Starts the processes of a node. */
 final class Launcher {
     /** Bounds of the default --memory in MiB: the least that vxcd stays within, and a cache for millions of rows. */
     private static final long MEMORY_MIB_MIN = 64;
@@ -29,10 +29,10 @@ final class Launcher {
     private static final String JVM_VARIABLES = "(?i)JAVA_TOOL_OPTIONS|(JDK|OPENJ9|IBM)?_JAVA_OPTIONS";
     /** Names a directory that the portable node removes when it exits after its last owner. */
     private static final String REMOVE_VARIABLE = "VXCD_TEMPORARY_DIRECTORY";
-    /** Arguments: a process id, how many tenths of a second to wait for its exit, and a directory or "". */
+    /** Arguments: a process id, how many tenths of a second to wait for its exit, and a directory. */
     private static final String CLEANUP = "trap '' HUP INT TERM; read -r line; kill \"$1\"; n=$2;"
             + " while [ -e \"/proc/$1/fd/0\" ] && [ $((n -= 1)) -gt 0 ]; do sleep 0.1; done;"
-            + " [ -z \"$3\" ] || rm -rf -- \"$3\"";
+            + " rm -rf -- \"$3\"";
 
     private final ServerConfig config;
     private final NodeFiles files;
@@ -156,14 +156,14 @@ final class Launcher {
     }
 
     /**
-     * Starts a shell that stops the running node and removes a temporary directory when this JVM has exited and so has
-     * closed the shell's input. Unlike a shutdown hook, it runs after the hook that closes Vert.x, and after kill -9.
+     * Starts a shell that stops the running node and removes its temporary directory when this JVM exits and so
+     * closes the shell's input. Unlike a shutdown hook, it runs after the hook that closes Vert.x, and after kill -9.
      * The portable node needs none, because it does both itself.
      */
     Process startCleanup() throws IOException {
         return start(new ProcessBuilder("/bin/sh", "-c", CLEANUP, "cleanup", String.valueOf(files.pid()),
                 String.valueOf(ManagedServer.STOP_MS_MAX / 100),
-                config.isTemporary() ? files.data.getParent().toString() : "")
+                files.data.getParent().toString())
                 .redirectErrorStream(true).redirectOutput(NULL_DEVICE));
     }
 }

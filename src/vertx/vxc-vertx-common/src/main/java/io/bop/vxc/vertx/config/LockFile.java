@@ -193,8 +193,8 @@ final class LockFile implements AutoCloseable {
      *
      * <p>A class loader has a keeper while it has open files. The keepers of a JVM find each other among its threads,
      * and share one map that refers only to classes of the JDK. A closed application therefore leaves its channels to
-     * the one that holds the locks, and can be unloaded. Release 0.2.0 takes no part, so beside it the last keeper
-     * remains. All releases must agree on the thread's name and on what it supplies.
+     * the one that holds the locks, and can be unloaded. All releases must agree on the thread's name and on what
+     * it supplies.
      */
     private static final class Keeper extends Thread implements Supplier<Map<FileChannel, Object>> {
         private static final String NAME = "vert.x-vxc-lock-files";

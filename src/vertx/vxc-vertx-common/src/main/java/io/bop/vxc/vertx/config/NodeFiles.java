@@ -16,7 +16,7 @@ import java.nio.file.attribute.FileTime;
  * one thread at a time.
  */
 final class NodeFiles {
-    /** The byte of the file "lock" that a node locks while it has the directory. Release 0.2.0 only has flock(). */
+    /** The byte of the file "lock" that a node locks while it has the directory. */
     private static final long NODE_LOCK_POSITION = 1L << 30;
 
     final Path data;
@@ -44,8 +44,7 @@ final class NodeFiles {
 
     /**
      * Whether a visible process has the directory. A process id alone may have been reused, so this checks that the
-     * process has the lock file open. That works with every release, and unlike a test of the lock, it cannot block a
-     * node if this JVM is paused.
+     * process has the lock file open. Unlike a test of the lock, that cannot block a node if this JVM is paused.
      */
     boolean isRunning() {
         if (!hasProc) {
@@ -72,8 +71,8 @@ final class NodeFiles {
     }
 
     /**
-     * Whether the node stops when its last owner leaves. Releases before 0.2.0 and nodes started by hand do not. Where
-     * there is no /proc, those releases do not run, and a node started by hand shows by not writing to the log.
+     * Whether the node stops when its last owner leaves. A node started by hand does not. Where there is no /proc,
+     * such a node shows by not writing to the log.
      */
     boolean watchesOwners() {
         return hasProc ? descriptorOf(ownerLock) != null : isLocked() && modified(log).compareTo(startTime()) >= 0;

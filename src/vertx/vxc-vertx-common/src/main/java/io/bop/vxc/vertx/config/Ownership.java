@@ -10,7 +10,7 @@ import java.util.concurrent.ThreadLocalRandom;
  *
  * <pre>
  *     byte 0       the supervisor: the owner that starts the node, unless it fails to do so in time
- *     byte 1       no owner; release 0.2.0 tests it to tell owners from vxcd
+ *     byte 1       unused
  *     byte 2 …     one byte for each owner, in either range of {@link LockFile#isLocked}
  *     whole file   vxcd, from when the last owner has left until it has exited
  * </pre>

@@ -77,7 +77,7 @@ final class Supervisor {
     private long nextLaunchMs = nowMs();
     private long pauseMs = PAUSE_MS_MIN;
     private Process cleanup;
-    private Process examined; // the last child for which a cleanup process was considered
+    private Process examined; // the last child for which a cleanup process was started
 
     private volatile boolean stopping;
     private volatile boolean unpacking;
@@ -270,7 +270,7 @@ final class Supervisor {
         }
         endpoint = now;
         if (now != null || running && config.isMember()) {
-            if (child != null && visible && child != examined && !config.isPortable()) {
+            if (child != null && visible && child != examined && config.isTemporary() && !config.isPortable()) {
                 examined = child;
                 startCleanup();
             }
@@ -305,7 +305,7 @@ final class Supervisor {
 
     private void startCleanup() {
         try {
-            cleanup = config.isTemporary() || !files.watchesOwners() ? launcher.startCleanup() : null;
+            cleanup = launcher.startCleanup();
         } catch (IOException e) {
             log.warn("vxcd or its temporary directory may remain if this JVM exits without closing Vert.x: "
                     + e.getMessage());

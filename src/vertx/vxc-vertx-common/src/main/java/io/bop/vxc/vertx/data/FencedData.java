@@ -23,8 +23,7 @@ import java.util.concurrent.ConcurrentMap;
  * {@code ENOTHELD}. Thread-safe.
  *
  * <p>Reads bypass the near cache, and work without the lock. Locks and local data are those of
- * {@code vertx.sharedData()}, and are not fenced. Writes fail with {@code EUNSUPPORTED} until all servers run release
- * 0.4.0 or later and the cluster has migrated to state format 6.
+ * {@code vertx.sharedData()}, and are not fenced.
  */
 public final class FencedData implements SharedData {
     private final ClusterNode node;

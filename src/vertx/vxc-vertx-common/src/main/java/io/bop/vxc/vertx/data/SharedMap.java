@@ -310,8 +310,7 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
     }
 
     /**
-     * Like {@link #watch(Handler)}, but distinguishes added entries from updated ones. It fails with EUNSUPPORTED until
-     * all servers run release 0.3.0 or later and the cluster has migrated to state format 5. The watch is closed when
+     * Like {@link #watch(Handler)}, but distinguishes added entries from updated ones. The watch is closed when
      * the calling verticle is undeployed.
      *
      * @param oldValues whether changes carry the {@linkplain EntryChange#oldValue previous value}, which can double

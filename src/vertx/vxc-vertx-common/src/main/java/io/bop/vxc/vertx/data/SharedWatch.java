@@ -195,9 +195,9 @@ public class SharedWatch {
     }
 
     /**
-     * Sets the handler to call if the watch cannot be renewed because access was revoked (EDENIED), a limit was reached
-     * (ELIMIT) or the cluster was restored on an older release (EUNSUPPORTED). It is called once per interruption, on
-     * the watch's context. Renewal is retried until the watch is closed.
+     * Sets the handler to call if the watch cannot be renewed because access was revoked (EDENIED) or a limit was
+     * reached (ELIMIT). It is called once per interruption, on the watch's context. Renewal is retried until the watch
+     * is closed.
      */
     public synchronized SharedWatch exceptionHandler(Handler<Throwable> receiver) {
         exceptionHandler = receiver;

@@ -1,6 +1,5 @@
 package io.bop.vxc.vertx.data;
 
-import io.bop.vxc.VxcError;
 import io.bop.vxc.Watch;
 import io.bop.vxc.WatchEvent;
 import io.bop.vxc.WatchListener;
@@ -94,7 +93,7 @@ final class WatchFeed {
             if (failure == null) {
                 resumed();
             } else if (!isClosed() && node.isActive()) {
-                if (Stages.isDeniedOrLimited(failure) || Stages.is(failure, VxcError.EUNSUPPORTED)) {
+                if (Stages.isDeniedOrLimited(failure)) {
                     refused(failure);
                 }
                 node.dispatchAfter(backoff.after(failure), this::renew);

@@ -135,9 +135,6 @@ final class AddressCache {
             return;
         }
         if (entry.sinceRead != null) {
-            if (!event.isDelta()) {
-                entry.sinceRead.clear();
-            }
             entry.sinceRead.add(event);
         }
         if (entry.known) {

@@ -17,8 +17,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /**
- * The registration watches of one session: one per address, or a single one for all addresses if the server lacks
- * delta events (and with them an index of watches) or has reached its limit. Used on the dispatcher alone.
+ * The registration watches of one session: one per address, or a single one for all addresses if the server has
+ * reached its limit. Used on the dispatcher alone.
  */
 final class AddressWatches {
     /** Removals in flight: well below the client's bound on calls. */
@@ -45,7 +45,7 @@ final class AddressWatches {
         // Without a timeout: a call that timed out could still add a watch, whose id would never be known.
         server = client.registrations().ordered(Ordering.URGENT).withTimeout(VxcClient.FOREVER);
         this.sessions = sessions;
-        this.single = single || !client.server().supportsDeltaEvents();
+        this.single = single;
         this.events = events;
         this.missed = missed;
         this.missedAll = missedAll;

@@ -167,9 +167,9 @@ final class CloseSequence {
 
     private CompletionStage<Void> endSession(boolean clean) {
         VxcClient client = node.client();
-        CompletionStage<Void> locks = node.locks.close(clean);
-        CompletionStage<Void> ended = client == null ? locks : clean ? client.shutdown() : client.abandon();
+        CompletionStage<Void> ended = client == null ? CompletableFuture.completedFuture(null)
+                : clean ? client.shutdown() : client.abandon();
         node.sessions.end();
-        return locks.thenCompose(done -> ended);
+        return ended;
     }
 }

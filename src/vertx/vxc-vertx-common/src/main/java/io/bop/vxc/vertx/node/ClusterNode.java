@@ -110,7 +110,7 @@ public final class ClusterNode {
         session = new NodeSession(this, host);
         lifecycle = session.lifecycle;
         server = new EmbeddedServer(id, config, log);
-        members = new Membership(id, config.nodeLeftWhenSuspended(), () -> threads.create("nodes"));
+        members = new Membership(id, () -> threads.create("nodes"));
         connection = new ConnectionStates(() -> threads.create("connection"));
         sessions = new Sessions(dispatcher, this::isActive);
         outage = new Outage(sessions);
@@ -448,7 +448,7 @@ public final class ClusterNode {
      */
     public long lockSession() {
         long ofCaller = holders.ofCaller();
-        return ofCaller == 0 && isActive() ? locks.session() : ofCaller;
+        return ofCaller == 0 && isActive() ? client().lockSession() : ofCaller;
     }
 
     /**

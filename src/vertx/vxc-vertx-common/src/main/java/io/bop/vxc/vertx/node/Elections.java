@@ -17,14 +17,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 
 /** The {@linkplain Candidate candidates} of a node, and what they share. Thread-safe. */
 final class Elections {
     /** Milliseconds between checks for singleton verticles that the application has undeployed. */
     private static final long CHECK_MS = 1000;
-    /** The releases that do not guarantee that a holder knows of the loss before another one gets the lock. */
-    private static final Pattern WITHOUT_EXCLUSION = Pattern.compile("0[.][12][.].*");
 
     private final ClusterNode node;
     private final OrderedThread dispatcher;
@@ -86,12 +83,6 @@ final class Elections {
 
     CompletionStage<Optional<HeldLock>> acquire(String name, long waitMs, CompletionStage<?> cancel,
             Consumer<HeldLock> holder) {
-        String version = node.client().server().version();
-        if (WITHOUT_EXCLUSION.matcher(version).matches()) {
-            return Stages.failed(VxcException.failed(VxcError.EUNSUPPORTED, "election " + name + " needs vxcd 0.3.0 or"
-                    + " later, but the server runs " + version + ", with which two nodes could lead at once: upgrade"
-                    + " all servers first"));
-        }
         return locks.acquire(name, waitMs, VxcLock.OnDoubt.KEEP, cancel, holder);
     }
 

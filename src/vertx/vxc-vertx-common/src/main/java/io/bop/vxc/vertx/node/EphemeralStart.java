@@ -22,6 +22,8 @@ final class EphemeralStart {
     private static final long RETRY_MS_MAX = 500;
     /** Milliseconds that the cluster leaves expired nodes to rejoin, and one more attempt. */
     private static final long REJOIN_MS = 3000 + RETRY_MS_MAX;
+    private static final String REASON = "\"ephemeral\" is set, so this node waits until it is certain whether the"
+            + " earlier nodes are alive; \"vxc session list\" shows those that have not expired";
 
     private final Executor dispatcher;
     private final Consumer<String> waiting;
@@ -39,26 +41,17 @@ final class EphemeralStart {
     CompletionStage<NodeView> run(Supplier<CompletionStage<NodeView>> start) {
         CompletableFuture<NodeView> result = new CompletableFuture<>();
         Stages.whenDone(Stages.of(start), (view, failure) -> {
-            if (Stages.is(failure, VxcError.EKIND)) {
-                result.completeExceptionally(new VertxException("\"ephemeral\" needs vxcd 0.3.0 or later: upgrade all"
-                        + " members first, or remove the setting", failure, true));
-            } else if (!Stages.is(failure, VxcError.ECONFLICT, VxcError.EUNSUPPORTED)) {
+            if (!Stages.is(failure, VxcError.ECONFLICT)) {
                 Stages.complete(result, view, failure);
             } else if (TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begunNs) >= limitMs) {
-                result.completeExceptionally(new VertxException(reason(failure) + " (waited for " + limitMs
+                result.completeExceptionally(new VertxException(REASON + " (waited for " + limitMs
                         + " ms; raise joinTimeoutMs to wait longer)", failure, true));
             } else {
-                waiting.accept(reason(failure));
+                waiting.accept(REASON);
                 Threads.after(retryMs, () -> dispatcher.execute(() -> Stages.into(result, run(start))));
                 retryMs = ExponentialBackoff.nextMs(retryMs, RETRY_MS_MAX);
             }
         });
         return result;
-    }
-
-    private static String reason(Throwable failure) {
-        return !Stages.is(failure, VxcError.ECONFLICT) ? failure.getMessage()
-                : "\"ephemeral\" is set, so this node waits until it is certain whether the earlier nodes are alive;"
-                        + " \"vxc session list\" shows those that have not expired";
     }
 }

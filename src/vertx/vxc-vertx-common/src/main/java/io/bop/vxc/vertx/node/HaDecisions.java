@@ -313,20 +313,9 @@ final class HaDecisions {
     synchronized void settle(Map<String, String> entries) {
         entries.forEach((id, text) -> {
             if (!id.equals(self)) {
-                HaEntry other = HaEntry.parse(id, text);
-                yieldTo(other);
-                if (!entries.containsKey(self) && !other.hasIdentities()) {
-                    other.verticles.forEach(this::yieldSimilar);
-                }
+                yieldTo(HaEntry.parse(id, text));
             }
         });
-    }
-
-    private void yieldSimilar(Verticle running) {
-        Copy lost = find(each -> !each.superseded && each.verticle.isLike(running));
-        if (lost != null) {
-            supersede(lost);
-        }
     }
 
     private void supersede(Copy copy) {

@@ -105,11 +105,6 @@ final class HaEntry {
         return json.getValue("group");
     }
 
-    /** False for the entry of a cluster manager before 0.2.0, whose verticles lose their id in a failover. */
-    boolean hasIdentities() {
-        return json.containsKey(UNDEPLOYED);
-    }
-
     /** Whether this entry shows that the given node's copy of a deployment must not run. */
     boolean supersedes(Verticle verticle, String holder) {
         Long generation = generations.get(verticle.id);

@@ -21,12 +21,10 @@ import java.util.function.Consumer;
 /** Acquires the locks and leaderships of a node in its session, so that they end with its membership. Thread-safe. */
 final class Locks {
     private final ClusterNode node;
-    private final FallbackLockSessions fallback;
     private volatile long usedSession; // the latest one with an acquire
 
     Locks(ClusterNode node) {
         this.node = node;
-        fallback = new FallbackLockSessions(node);
     }
 
     /**
@@ -148,18 +146,12 @@ final class Locks {
                 Throwable refusal = node.session.refusal();
                 return Stages.failed(refusal != null ? refusal : VxcException.failed(VxcError.ESESSION, "rejoining"));
             }
-            if (!node.client().server().hasSharedLockSessions()) {
-                return fallback.acquire(onDoubt, client -> send(client.lock(name), restMs));
-            }
             if (onDoubt == VxcLock.OnDoubt.KEEP) {
                 node.session.loseLocksAhead();
             }
             usedSession = session;
-            return send(node.client().lock(name).inSession(session), restMs);
-        }
-
-        private CompletionStage<Optional<HeldLock>> send(VxcLock lock, long restMs) {
-            CompletionStage<Optional<HeldLock>> granted = lock.direct().ordered(ordering).acquire(restMs, onDoubt);
+            CompletionStage<Optional<HeldLock>> granted =
+                    node.client().lock(name).inSession(session).direct().ordered(ordering).acquire(restMs, onDoubt);
             Stages.then(cancel, () -> granted.toCompletableFuture().cancel(true));
             return granted;
         }
@@ -176,25 +168,14 @@ final class Locks {
         });
     }
 
-    /** See {@link ClusterNode#lockSession}. */
-    long session() {
-        long session = node.client().lockSession();
-        return session == 0 && fallback.holdsAny() ? node.session.id() : session;
-    }
-
     /** Whether the current session may own a lock. */
     boolean areUsed() {
-        return usedSession == node.session.id() || fallback.holdsAny();
+        return usedSession == node.session.id();
     }
 
     void sessionLost(long session) {
         if (session == usedSession) {
             node.activity().lockSessionLosses.increment();
         }
-    }
-
-    /** See {@link FallbackLockSessions#close}. */
-    CompletionStage<Void> close(boolean clean) {
-        return fallback.close(clean);
     }
 }

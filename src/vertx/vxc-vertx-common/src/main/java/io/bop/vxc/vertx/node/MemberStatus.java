@@ -81,7 +81,7 @@ final class MemberStatus {
     private String lagProblem(boolean wasReady) {
         Long lagMs = json.getLong("lag_ms");
         long maxMs = (wasReady ? LAG_MS_MAX : LAG_MS_MAX_STARTING) + json.getLong("election_timeout_ms", 0L);
-        if (!json.containsKey("lag_ms") || lagMs != null && lagMs <= maxMs) { // releases before 0.2.0 do not measure it
+        if (lagMs != null && lagMs <= maxMs) {
             return null;
         }
         return "has not caught up with the primary (" + (lagMs == null ? "" : "lag " + lagMs + " ms, ")
@@ -100,8 +100,7 @@ final class MemberStatus {
         }
         boolean activeSite = voters.stream().map(MemberStatus::site).distinct().count() > 1
                 || voters.stream().anyMatch(voter -> Objects.equals(site(voter), site(member)));
-        // A primary before 0.3.0 does not report it.
-        if (member.getBoolean("awaits_promotion", activeSite && voters.size() < expected)) {
+        if (member.getBoolean("awaits_promotion")) {
             return "is a standby that awaits its promotion, because " + count + "; if this persists, check vxc member"
                     + " list";
         }

@@ -119,9 +119,7 @@ final class MemberWatch implements WatchListener {
             beforeLeave.run();
             directory.remove(event.name());
         }
-        if (!event.isDelta()) {
-            members.update(event.view());
-        } else if (event.type() == WatchEvent.Type.NODE_JOINED) {
+        if (event.type() == WatchEvent.Type.NODE_JOINED) {
             members.joined(event.name());
         } else if (event.type() == WatchEvent.Type.NODE_LEFT) {
             members.left(event.name());

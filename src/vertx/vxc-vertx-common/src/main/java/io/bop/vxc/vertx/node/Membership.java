@@ -22,10 +22,8 @@ final class Membership {
     private static final List<String> NONE = Collections.emptyList();
 
     private final String self;
-    private final boolean emptyWhenCutOff;
     private final ThreadLocal<List<String>> notifiedView;
-    private final NodeListeners observers; // see only committed changes
-    private final NodeListeners legacyListeners; // see all nodes leave while this one is cut off
+    private final NodeListeners observers;
     private final Supplier<Executor> executors;
     private MemberList members = new MemberList();
     private List<String> latest = members.snapshot(); // the last one from the cluster
@@ -33,35 +31,29 @@ final class Membership {
     private List<String> beforeCutOff; // null unless this node is cut off
     private List<Runnable> deferred; // notifications of the observers; null if the session was lost, and has a gap
 
-    /**
-     * @param emptyWhenCutOff the setting {@code nodeLeftWhenSuspended}
-     * @param executors supplies one for each listener, which may block for minutes while it redeploys verticles
-     */
-    Membership(String self, boolean emptyWhenCutOff, Supplier<Executor> executors) {
-        this(self, emptyWhenCutOff, executors, new ThreadLocal<>());
+    /** @param executors supplies one for each listener, which may block for minutes while it redeploys verticles */
+    Membership(String self, Supplier<Executor> executors) {
+        this(self, executors, new ThreadLocal<>());
     }
 
-    private Membership(String self, boolean emptyWhenCutOff, Supplier<Executor> executors,
-            ThreadLocal<List<String>> notifiedView) {
+    private Membership(String self, Supplier<Executor> executors, ThreadLocal<List<String>> notifiedView) {
         this.self = self;
         this.executors = executors;
         this.notifiedView = notifiedView;
-        this.emptyWhenCutOff = emptyWhenCutOff;
         observers = new NodeListeners(executors, notifiedView);
-        legacyListeners = new NodeListeners(executors, notifiedView);
     }
 
     /** Returns an independent membership. In its listeners, {@link #nodes} of this one returns their view too. */
     Membership newSubset() {
-        return new Membership(self, false, executors, notifiedView);
+        return new Membership(self, executors, notifiedView);
     }
 
     synchronized void listener(NodeListener listener) {
-        (emptyWhenCutOff ? legacyListeners : observers).add(listener);
+        observers.add(listener);
     }
 
     synchronized void removeListener(NodeListener listener) {
-        (emptyWhenCutOff ? legacyListeners : observers).remove(listener);
+        observers.remove(listener);
     }
 
     /** Returns an immutable list: in a listener the view of its notification, elsewhere that of the application. */
@@ -123,7 +115,6 @@ final class Membership {
         if (beforeCutOff == null) {
             view = after;
             observers.report(after, left, added);
-            legacyListeners.report(after, left, added);
         } else if (deferred != null) {
             deferred.add(() -> observers.report(after, left, added));
         }
@@ -137,8 +128,6 @@ final class Membership {
         if (beforeCutOff == null) {
             beforeCutOff = view;
             deferred = new ArrayList<>();
-            view = emptyWhenCutOff ? NONE : view;
-            legacyListeners.report(NONE, orSelf(others(beforeCutOff, NONE)), NONE);
         }
     }
 
@@ -161,7 +150,6 @@ final class Membership {
             deferred.forEach(Runnable::run);
             deferred = null;
         }
-        legacyListeners.report(view, others(before, view), orSelf(others(view, NONE)));
         return true;
     }
 
@@ -172,10 +160,5 @@ final class Membership {
         List<String> rest = new ArrayList<>(some);
         rest.removeIf(known::contains);
         return rest;
-    }
-
-    /** Before 0.3.0, a node that was alone reported itself. */
-    private List<String> orSelf(List<String> nodes) {
-        return nodes.isEmpty() ? Collections.singletonList(self) : nodes;
     }
 }

@@ -94,7 +94,7 @@ final class NodeSession implements ClientListener, Lifecycle.Actions {
     }
 
     /** Returns the grace period that applies to locks, or 0 if they last for the session timeout. */
-    long lockGraceMs() {
+    private long lockGraceMs() {
         return config.closeGraceForLocks() ? Math.max(config.closeGraceMs(), GRACE_MS) : 0;
     }
 

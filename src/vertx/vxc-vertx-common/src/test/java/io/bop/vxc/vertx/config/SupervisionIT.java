@@ -114,11 +114,6 @@ class SupervisionIT implements Log {
         return script.toString();
     }
 
-    /** Like the releases that have no --owner-lock. */
-    private String olderVxcd() throws IOException {
-        return script("unset VERTX_CLUSTER_OWNER_LOCK; exec '" + VXCD + "' \"$@\"");
-    }
-
     @Test
     void aKilledNodeIsRestartedOnItsPortWithGrowingPauses() {
         ManagedServer server = acquire(VXCD);
@@ -344,21 +339,6 @@ class SupervisionIT implements Log {
         assertTrue(Bundle.isAlive(pid));
         closeAll();
         assertTrue(Files.exists(data().resolve("clean")));
-    }
-
-    @Test
-    void anOlderNodeStopsWithItsJvmAndIsReplaced() throws Exception {
-        String older = olderVxcd();
-        Process first = jvm(older, data().toString());
-        awaitDirectory(first);
-        long pid = Bundle.pid(data());
-        VxcClient client = client(acquire(older));
-        first.destroyForcibly().waitFor();
-        awaitExit(pid);
-        assertEquals(1, increment(client));
-        long second = Bundle.pid(data());
-        closeAll();
-        assertFalse(Bundle.isAlive(second));
     }
 
     @Test

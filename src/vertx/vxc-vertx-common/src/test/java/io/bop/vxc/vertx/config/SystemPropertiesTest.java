@@ -41,7 +41,7 @@ class SystemPropertiesTest {
         "namespace                   | null              | {'namespace':'null'}",
         "tls                         | null              | {'tls':'null'}",
         "onExpired                   | close             | {'onExpired':'close'}",
-        "nodeLeftWhenSuspended       | true              | {'nodeLeftWhenSuspended':true}",
+        "onlyGivenEndpoints          | true              | {'onlyGivenEndpoints':true}",
         "ephemeral                   | a,b*              | {'ephemeral':'a,b*'}",
         "endpoints                   | [::1]:1           | {'endpoints':'[::1]:1'}",
         "endpoints                   | ['a:1','b:2']     | {'endpoints':'a:1,b:2'}",
@@ -96,7 +96,7 @@ class SystemPropertiesTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', value = {"server.expect | three", "server.port | 99999999999999999999",
-        "timeoutMs | 5s", "nodeLeftWhenSuspended | maybe", "server | {", "server | true", "server.arguments | [1]",
+        "timeoutMs | 5s", "onlyGivenEndpoints | maybe", "server | {", "server | true", "server.arguments | [1]",
         "trustStore | ''", "server.tls | ''", "server.secretFile | ''"})
     void anInvalidValueIsAnError(String key, String text) {
         properties.put("vxc." + key, text);

@@ -209,13 +209,10 @@ class VxcConfigTest {
     }
 
     @Test
-    void nodeLeftWhenSuspendedIsABooleanThatIsOffByDefault() {
-        assertFalse(load("{}").nodeLeftWhenSuspended());
-        assertTrue(load("{\"nodeLeftWhenSuspended\":true}").nodeLeftWhenSuspended());
-        assertEquals("nodeLeftWhenSuspended", refused(new JsonObject().put("nodeLeftWhenSuspended", "true")).key());
+    void theRemovedSettingNodeLeftWhenSuspendedIsRefused() {
+        assertEquals("nodeLeftWhenSuspended", refused(new JsonObject().put("nodeLeftWhenSuspended", true)).key());
         properties.put("vxc.nodeLeftWhenSuspended", "true");
-        assertTrue(load("{}").nodeLeftWhenSuspended());
-        assertFalse(load("{\"nodeLeftWhenSuspended\":false}").nodeLeftWhenSuspended());
+        assertTrue(refused(new JsonObject()).getMessage().contains("nodeLeftWhenSuspended"));
     }
 
     @Test
@@ -328,7 +325,7 @@ class VxcConfigTest {
         "quorum                     | valid keys are endpoints, onlyGivenEndpoints, tls, trustStore, "
                 + "trustStorePasswordFile, keyStore, keyStorePasswordFile, tlsName, token, namespace, "
                 + "clientName, sessionTimeoutMs, closeGraceMs, closeGraceForLocks, drainMs, timeoutMs, joinTimeoutMs, "
-                + "onExpired, nodeLeftWhenSuspended, closeWatchesOnUndeploy, ephemeral, clusterHost, "
+                + "onExpired, closeWatchesOnUndeploy, ephemeral, clusterHost, "
                 + "clusterPublicHost, serialization, server, nearCache, defaultTtlMs"})
     void unknownKeysComeWithASuggestion(String key, String hint) {
         ConfigException e = refused(new JsonObject().put(key, "x"));

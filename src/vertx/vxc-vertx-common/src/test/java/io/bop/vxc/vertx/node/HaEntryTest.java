@@ -15,10 +15,8 @@ class HaEntryTest {
     private final Verticle original = plain.verticles.get(0);
 
     @Test
-    void anEntryOfAnOlderManagerIsIdentifiedByItsDeploymentIds() {
-        assertFalse(plain.hasIdentities());
+    void aVerticleWithoutAnIdIsIdentifiedByItsDeploymentId() {
         assertEquals("first", original.id);
-        assertTrue(HaEntry.parse("b", plain.with(plain.verticles, emptyList()).encode()).hasIdentities());
     }
 
     @Test

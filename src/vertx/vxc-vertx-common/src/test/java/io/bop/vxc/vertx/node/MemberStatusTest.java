@@ -22,7 +22,7 @@ class MemberStatusTest {
 
     private static JsonObject member(int id) {
         return new JsonObject().put("id", id).put("address", "a:" + id).put("role", "backup").put("voter", true)
-                .put("site", "east");
+                .put("site", "east").put("awaits_promotion", false);
     }
 
     private JsonObject listed(int id) {
@@ -84,17 +84,11 @@ class MemberStatusTest {
         assertProblem("not caught up", true);
         own.putNull("lag_ms");
         assertProblem("not caught up", true);
-        primary.remove("lag_ms"); // an older release, which never confirms a lag
-        assertNull(problem(false));
     }
 
     @Test
     void aStandbyIsReadyUnlessItIsNeededAsAVoter() {
         listed(3).put("voter", false);
-        assertProblem("awaits its promotion", true);
-        listed(3).put("site", "west");
-        assertNull(problem(false));
-        listed(3).put("site", "east");
         members.add(member(4));
         assertNull(problem(false));
         listed(2).put("role", "unreachable");

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 /** What listeners are told, and what they see meanwhile. The node is "b". */
 class MembershipTest {
-    private Membership members = new Membership("b", false, () -> Runnable::run);
+    private final Membership members = new Membership("b", () -> Runnable::run);
 
     /** Notes each change with the view at that time. */
     private final class Told implements NodeListener {
@@ -94,24 +94,5 @@ class MembershipTest {
         subset.repeat(told, () -> told.news.add("last" + members.nodes()));
         assertEquals(Arrays.asList("first[]", "-c[b]", "last[b]"), told.take());
         assertEquals(Arrays.asList("a", "b", "c"), members.nodes());
-    }
-
-    @Test
-    void nodeLeftWhenSuspendedReportsAllNodesOrTheOnlyOne() {
-        members = new Membership("b", true, () -> Runnable::run);
-        members.update(Arrays.asList("a", "b", "c"));
-        Told told = listen();
-
-        members.cutOff();
-        assertEquals(Arrays.asList("-a[]", "-c[]"), told.take());
-        members.update(Arrays.asList("a", "b", "d"));
-        members.back();
-        assertEquals(Arrays.asList("-c[a, b, d]", "+a[a, b, d]", "+d[a, b, d]"), told.take());
-
-        members.update(Collections.singletonList("b"));
-        told.take();
-        members.cutOff();
-        members.back();
-        assertEquals(Arrays.asList("-b[]", "+b[b]"), told.take());
     }
 }

@@ -108,16 +108,6 @@ public abstract class AddressWatching extends Scenario {
     }
 
     @Test
-    void aServerWithoutDeltasGetsASingleWatch() {
-        relay.features = false;
-        joinSender();
-        use("other");
-        assertFollowsMove("service", use("service"));
-        awaitWatches(1);
-        assertEquals(0, relay.count(Kind.EVENT_REGISTRATIONS_DELTA, Kind.EVENT_MEMBERS_DELTA));
-    }
-
-    @Test
     void theWatchLimitSwitchesToASingleWatch() {
         joinSender();
         MessageConsumer<String> first = use("first");

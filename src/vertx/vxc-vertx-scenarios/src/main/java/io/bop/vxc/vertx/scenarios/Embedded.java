@@ -152,7 +152,7 @@ public abstract class Embedded extends Scenario {
     void theJoinTimeoutIncludesTheStartOfTheServer() throws IOException {
         JsonObject config = new JsonObject().put("server", stuckServer());
         assertEquals(ManagedServer.START_MS_MAX + VxcConfig.load(null).joinTimeoutMs(),
-                VxcConfig.load(config).joinTimeoutMs(), "by default, the server has as long as in 0.2.0");
+                VxcConfig.load(config).joinTimeoutMs(), "by default, the server has time to start");
         failure(joining(config.put("joinTimeoutMs", 200)), PROMPT_MS, "within 200 ms (joinTimeoutMs)");
     }
 

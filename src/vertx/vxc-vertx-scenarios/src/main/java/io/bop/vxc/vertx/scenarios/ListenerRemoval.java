@@ -19,8 +19,6 @@ import io.vertx.core.spi.cluster.ClusterManager;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** The lifetime of node and connection listeners. */
 public abstract class ListenerRemoval extends Scenario {
@@ -42,10 +40,9 @@ public abstract class ListenerRemoval extends Scenario {
         Wait.until("it rejoins", () -> witness.calls.lastIndexOf("REJOINED") > 0);
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void removalInACallbackDropsQueuedNotificationsAndSurvivesARejoin(boolean nodeLeftWhenSuspended) {
-        Node node = join(direct().put("nodeLeftWhenSuspended", nodeLeftWhenSuspended));
+    @Test
+    void removalInACallbackDropsQueuedNotificationsAndSurvivesARejoin() {
+        Node node = join(direct());
         CompletableFuture<Void> queued = new CompletableFuture<>();
         RecordingListener listener = new RecordingListener(node.manager, self -> {
             Wait.of(queued);

@@ -24,8 +24,6 @@ final class Relay implements AutoCloseable {
     volatile Function<Message, VxcError> refusal = request -> null;
     /** A frame of this kind closes the connection instead of being passed on; null: none. */
     volatile Kind cutAt;
-    /** False makes the server treat the client as one that requests no optional features. */
-    volatile boolean features = true;
 
     private final Map<Kind, Integer> counts = new ConcurrentHashMap<>();
     private final ServerSocket listener;
@@ -75,11 +73,6 @@ final class Relay implements AutoCloseable {
         VxcError error = frame.has(Frame.REQUEST) && !frame.has(Frame.PING) ? refusal.apply(frame.message()) : null;
         if (error != null) {
             write(from, Frame.RESPONSE, frame, new Message(Kind.ERROR_REPLY, (long) error.code, 0L, new byte[0]));
-        } else if (kind == Kind.HELLO && !features) {
-            Message hello = frame.message();
-            write(to, frame.flags, frame, new Message(kind, hello.number("version_min"), hello.number("version_max"),
-                    0L, hello.bytes("client_name"), hello.bytes("namespace_name"), hello.bytes("token"),
-                    hello.number("max_staleness_ms"), 0L, 0L));
         } else {
             write(to, bytes);
         }

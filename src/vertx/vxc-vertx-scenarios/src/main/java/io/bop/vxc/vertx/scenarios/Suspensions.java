@@ -8,7 +8,6 @@ import static java.util.Arrays.asList;
 import static java.util.Collections.emptyList;
 import static java.util.Collections.singletonList;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bop.vxc.VxcClient;
@@ -141,17 +140,5 @@ public abstract class Suspensions extends Scenario {
         await(states, CONNECTED, SUSPENDED, LOST, REJOINED);
         assertEquals(singletonList(CONNECTED), removed);
         await(listen(node.manager), REJOINED);
-    }
-
-    @Test
-    void aSettingRestoresTheEmptyListAndTheDepartures() {
-        Node other = join(near());
-        Node far = join(config(network.endpoint()).put("sessionTimeoutMs", 2000).put("nodeLeftWhenSuspended", true));
-        network.cutSilently();
-        Wait.until("the listener sees a departure", () -> far.heard("left", other));
-        assertEquals(emptyList(), far.manager.getNodes());
-        network.heal();
-        Wait.until("the listener sees the return", () -> far.heard("added", other));
-        assertFalse(other.heard("left", other));
     }
 }

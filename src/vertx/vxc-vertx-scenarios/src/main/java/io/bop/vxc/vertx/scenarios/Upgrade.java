@@ -1,13 +1,10 @@
 package io.bop.vxc.vertx.scenarios;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bop.vxc.VxcClient;
 import io.bop.vxc.VxcOptions;
-import io.bop.vxc.WatchEvent;
-import io.bop.vxc.WatchTarget;
 import io.bop.vxc.testing.Project;
 import io.bop.vxc.testing.Proxy;
 import io.bop.vxc.testing.Vxc;
@@ -20,29 +17,22 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** A rolling upgrade of three servers from the last release with state format 1, under Vert.x traffic. */
+/** A rolling upgrade of three servers from the previous release and their rollback, under Vert.x traffic. */
 public abstract class Upgrade extends Scenario {
-    private static final String RELEASE = "5016105cd3b0d64722bfd00c033a761528e3582c";
-
     private final List<Node> nodes = new ArrayList<>();
-    private final List<WatchEvent> events = new CopyOnWriteArrayList<>();
     private Vxcd[] servers;
     private VxcClient operator;
     private Workload workload;
 
     @Test
     void applicationsKeepWorkingThroughARollingUpgrade() {
-        Path released = Project.releasedPrograms(RELEASE);
+        Path released = Project.releasedPrograms();
         servers = Vxcd.cluster(released, folder, 3);
         Arrays.stream(servers).forEach(this::closing);
-        operator = closing(VxcClient.create(new VxcOptions(Vxcd.endpoints(servers)).timeoutMs(Wait.HANG_MS)
-                .deltaEvents(true)));
-        Wait.of(operator.openSession(Wait.NEVER_MS));
-        Wait.of(operator.watch(WatchTarget.registrations(), events::add));
+        operator = closing(VxcClient.create(new VxcOptions(Vxcd.endpoints(servers)).timeoutMs(Wait.HANG_MS)));
         List<Proxy> links = Arrays.stream(servers).map(each -> closing(new Proxy(0, each.endpoint(), Proxy.Cut.NEVER)))
                 .collect(Collectors.toList());
         Node one = application(config(servers));
@@ -53,38 +43,37 @@ public abstract class Upgrade extends Scenario {
         FencedLock held = of(one.locking("held", Wait.HANG_MS));
         List<Long> sessions = sessions(one, two, absent);
         assertViews();
-        failure(Node.joining(config(servers).put("ephemeral", "*")), 0, "needs vxcd 0.3.0");
 
-        upgrade(servers[0]);
+        restart(servers[0], Project.programs());
         Node visitor = application(config(servers));
         workload.consumeEverywhere(visitor);
         assertMixed(servers[1], servers[0]);
-        upgrade(servers[1]);
+        restart(servers[1], Project.programs());
         Node stayer = application(config(servers));
         workload.consumeEverywhere(stayer);
         leave(visitor);
         assertMixed(servers[1], servers[2]);
-        assertFalse(events.stream().anyMatch(WatchEvent::isDelta), "state format 1 has no registration deltas");
 
-        // `absent` misses the migration, and resumes with events of both formats. The others stay connected.
+        // `absent` misses the end of the upgrade, and resumes afterwards. The others stay connected.
         links.forEach(Proxy::cutLoudly);
         workload.awaitProgress();
-        upgrade(servers[2]);
-        for (Vxcd server : servers) {
-            Wait.until("server " + server.id + " migrates", () -> stateFormat(server) == 7);
-        }
+        restart(servers[2], Project.programs());
         leave(stayer);
         workload.awaitProgress();
         links.forEach(Proxy::heal);
         assertViews();
         assertEqualDigests();
-        Wait.until("changes arrive as deltas", () -> events.get(events.size() - 1).isDelta());
 
         transferPrimary(servers[2]);
         workload.consumeEverywhere(application(config(servers)));
         join(config(servers).put("namespace", "other").put("ephemeral", "*"));
         assertViews();
         assertEqualDigests();
+
+        for (Vxcd server : servers) {
+            restart(server, released);
+            assertMixed(server);
+        }
         workload.stopAndVerify();
         assertEquals(sessions, sessions(one, two, absent));
         assertTrue(held.isHeld());
@@ -94,6 +83,12 @@ public abstract class Upgrade extends Scenario {
             assertTrue(node.heard("left", visitor) && node.heard("left", stayer) && departures.size() == 2,
                     node.news::toString);
         }
+    }
+
+    @Test
+    void aJoinFailsWithTheRemedyIfTheServerHoldsAnOldFormat() {
+        Vxcd server = closing(Vxcd.cluster(Project.releasedPrograms(), folder, 1, "--state-format", "6")[0]);
+        failure(Node.joining(config(server).put("joinTimeoutMs", 5000)), 0, "remove --state-format");
     }
 
     private Node application(JsonObject config) {
@@ -112,10 +107,10 @@ public abstract class Upgrade extends Scenario {
         return Arrays.stream(owners).map(each -> each.session(operator).session()).collect(Collectors.toList());
     }
 
-    private void upgrade(Vxcd server) {
+    private void restart(Vxcd server, Path programs) {
         server.stop();
         workload.awaitProgress();
-        server.start(Project.programs());
+        server.start(programs);
     }
 
     /** A transfer may fail under load, and is repeated. */
@@ -132,7 +127,6 @@ public abstract class Upgrade extends Scenario {
             transferPrimary(primary);
             assertViews();
             assertEqualDigests();
-            assertEquals(1, stateFormat(servers[0]));
         }
     }
 
@@ -143,10 +137,6 @@ public abstract class Upgrade extends Scenario {
             Wait.until("the members are " + ids, () -> node.manager.getNodes().equals(ids));
         }
         workload.assertRegistrations(nodes);
-    }
-
-    private static int stateFormat(Vxcd server) {
-        return status(server.endpoint()).getInteger("state_format");
     }
 
     /** The digests are compared as soon as all members report the same checkpoint. */
