@@ -142,7 +142,7 @@ int main(int argc, char **argv)
         }
     }
 drain:
-    for (const double end_ms = now_ms() + DRAIN_MS;
+    for (const double end_ms = now_ms() + (double)DRAIN_MS;
          vxc_client_pending(clients[0]) > 0 && now_ms() < end_ms;) {
         (void)turn(clients, end_ms, -1);
     }

@@ -31,7 +31,7 @@ void vxc_bar_draw(struct vxc_bar *bar, const char *step, double fraction, const 
     }
     fraction = fraction < 1 ? fraction : 1;
     memset(cells, '.', WIDTH);
-    memset(cells, '#', (size_t)(fraction * WIDTH));
+    memset(cells, '#', (size_t)(fraction * (double)WIDTH));
     cells[WIDTH] = '\0';
     (void)snprintf(line, sizeof line, "%-11s [%s] %3.0f %%%s", step, cells, fraction * 100, text);
     vxc_terminal_draw_status(line);

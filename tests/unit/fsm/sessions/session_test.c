@@ -353,7 +353,7 @@ static void benchmark_of_the_sequence_check_and_reply_caching(void **state)
         }
     }
     print_message("admit + remember: %.0f ns over %d sessions\n",
-                  (double)(now_ns() - start) / SESSIONS / ROUNDS, SESSIONS);
+                  (double)(now_ns() - start) / (double)(SESSIONS * ROUNDS), SESSIONS);
 }
 
 /* ---- the end ---- */
