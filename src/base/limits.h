@@ -258,7 +258,7 @@
 /* ---- between the nodes of a cluster ---- */
 #define VXC_OUTBOX_MESSAGES_MAX                                                                    \
     256u /* messages queued per peer (a log range is one); more are dropped */
-#define VXC_PEER_ENTRIES_MAX 256u /* entries per message; release 0.1.0 accepts no more */
+#define VXC_PEER_ENTRIES_MAX 256u /* entries per message; peers accept no more */
 /* entries in flight to one peer: 10,000 per second at a 200 ms round trip, with retransmissions */
 #define VXC_PEER_INFLIGHT_ENTRIES 8192u
 /* Bytes in flight to one peer, which holds them in memory until they are on disk. Equal to the
@@ -781,7 +781,7 @@ static_assert(VXC_ENTRY_SIZE_MAX < VXC_LOG_SEGMENT_SIZE_MIN, "an entry fits a se
 static_assert(VXC_PEER_OUTBOUND_BYTES_MAX + 2 * VXC_PEER_FRAME_SIZE_MAX <
                   VXC_CONN_OUTBOUND_BYTES_MAX,
               "a peer is never cut as a slow reader");
-static_assert(VXC_PEER_ENTRIES_MAX <= 256, "nodes of release 0.1.0 take the longest message");
+static_assert(VXC_PEER_ENTRIES_MAX <= 256, "nodes of release 0.5.0 accept the longest message");
 static_assert(VXC_ENTRY_SIZE_MAX < VXC_CONN_INFLIGHT_BYTES_MAX, "one largest request is admitted");
 static_assert(8 + 8 + VXC_ROW_KEY_PLAIN_MAX + 16 <= VXC_ROW_KEY_SIZE_MAX, "a row key fits LMDB");
 static_assert(VXC_CONNECTIONS_MAX + VXC_DESCRIPTORS_RESERVED < 20000, "descriptors suffice");

@@ -23,7 +23,6 @@
 enum {
     VXC_SITE_NAME_MAX = 63, /* bytes: a DNS or Kubernetes label, which cloud zone names fit */
     VXC_SITE_TEXT_SIZE = VXC_SITE_NAME_MAX + 1,
-    VXC_PEER_VERSION_SITES = 5, /* the first peer protocol with sites */
     VXC_EPOCH_SHIFT = 44,
     VXC_EPOCH_TAG_SHIFT = 28,
 };

@@ -17,34 +17,15 @@
 #include <stdio.h>
 #include <string.h>
 
-/* ---- versions ---- */
-
-/* In earlier versions, a byte order mark and white space in the file are part of the secret. */
-enum { VERSION_OF_TRIMMED_SECRETS = 4 };
-
-/* Whether the transcript has a TLS channel binding. */
-static bool has_channel_binding(const struct link *link)
-{
-    static const uint8_t no_binding[VXC_BINDING_SIZE];
-
-    return memcmp(link->transcript.binding, no_binding, sizeof no_binding) != 0;
-}
-
-/* Version 1 is refused over TLS: release 0.1.0 has no TLS, so such a peer could only be relaying a
- * plaintext handshake. */
-static uint8_t lowest_version(const struct link *link)
-{
-    return has_channel_binding(link) && VXC_PEER_VERSION_MIN < 2 ? 2 : VXC_PEER_VERSION_MIN;
-}
+#define TEXT_VERSION_REMEDY                                                                        \
+    "upgrade the older member, and remove a --state-format below 7; from a release before 0.5.0, " \
+    "stop all members first (docs/operators/upgrade.md)"
 
 /* ---- proofs ---- */
 
 static struct vxc_slice secret_of(const struct link *link, enum vxc_secret_slot which)
 {
-    const struct vxc_slice secret = vxc_buffer_slice(&link->cluster->secrets.slots[which].bytes);
-
-    return link->transcript.version >= VERSION_OF_TRIMMED_SECRETS ? vxc_secret_trim(secret)
-                                                                  : secret;
+    return vxc_secret_trim(vxc_buffer_slice(&link->cluster->secrets.slots[which].bytes));
 }
 
 static int sign_handshake_message(struct link *link, enum vxc_handshake_role prover,
@@ -105,6 +86,11 @@ static void on_refused(struct link *link, const struct vxc_msg_error_reply *m)
     int code = m->code < 0 && m->code >= INT16_MIN ? (int)m->code : VXC_EPROTO;
 
     vxc_peer_copy_sanitized_text(m->message, text, sizeof text);
+    if (code == VXC_EVERSION) { /* only the newer of two releases knows the remedy */
+        (void)snprintf(text, sizeof text,
+                       "the peer supports none of the peer protocol versions %u to %u: %s",
+                       VXC_PEER_VERSION_MIN, vxc_cluster_version_max(c), TEXT_VERSION_REMEDY);
+    }
     vxc_cluster_log_refusal(c, link->peer, VXC_LOGGED_REFUSED_BY_PEER, code,
                             vxc_conn_address(link->conn), text);
     /* Only a trusted peer's refusal can stop this node. */
@@ -112,12 +98,8 @@ static void on_refused(struct link *link, const struct vxc_msg_error_reply *m)
         vxc_cluster_set_refused(c, code, vxc_conn_address(link->conn), text);
     } else if (code == VXC_ECONFLICT && vxc_link_is_trusted_to_stop_node(link)) {
         vxc_cluster_on_duplicate_restore_error(c, &link->other, text);
-    } else if (link->proof_accepted) {
-        vxc_cluster_on_handshake_refusal(c, &link->other, code, text);
-    } else if (code == VXC_EFOREIGN && link->state == LINK_HELLO && link->peer->id != 0 &&
-               vxc_cluster_id(c).size != 0 && !vxc_cluster_has_secret(c)) {
-        /* older releases send VXC_EFOREIGN before authenticating, so only report the conflict */
-        vxc_cluster_report_conflict(c, link->peer->id, text);
+    } else if (code == VXC_EINVAL && link->proof_accepted) {
+        vxc_cluster_on_founding_conflict(c, &link->other, text);
     }
     vxc_link_close(link, code, text, false);
 }
@@ -149,7 +131,7 @@ void vxc_link_send_hello(struct link *link)
         vxc_replica_status(c->replica, &status);
     }
     c->clock->random(c->clock->data, nonce, sizeof nonce);
-    m.peer_hello.version_min = lowest_version(link);
+    m.peer_hello.version_min = VXC_PEER_VERSION_MIN;
     m.peer_hello.version_max = vxc_cluster_version_max(c);
     m.peer_hello.cluster_id = vxc_cluster_id(c);
     link->sent_id = m.peer_hello.cluster_id.size != 0;
@@ -202,18 +184,17 @@ static int read_hello(struct link *link, const struct vxc_msg_peer_hello *m, str
     vxc_peer_identity_set_cluster_id(identity, m->cluster_id);
     identity->cluster_id_matches = m->cluster_id.size != 0 && same_cluster(c, m->cluster_id);
     vxc_peer_read_address(m->address, vxc_conn_address(link->conn), identity->address);
-    if (m->version_min > vxc_cluster_version_max(c) || m->version_max < lowest_version(link) ||
+    if (m->version_min > vxc_cluster_version_max(c) || m->version_max < VXC_PEER_VERSION_MIN ||
         m->version_min > m->version_max) {
         return vxc_error_set(err, VXC_EVERSION,
                              "node %llu supports peer protocol versions %u to %u, but node %llu "
-                             "supports %u to %u: run releases that have a version in common",
+                             "supports %u to %u: " TEXT_VERSION_REMEDY,
                              (unsigned long long)m->node_id, m->version_min, m->version_max,
-                             (unsigned long long)c->node_id, lowest_version(link),
+                             (unsigned long long)c->node_id, VXC_PEER_VERSION_MIN,
                              vxc_cluster_version_max(c));
     }
     identity->version =
         m->version_max < vxc_cluster_version_max(c) ? m->version_max : vxc_cluster_version_max(c);
-    link->transcript.version = identity->version;
     if (m->target_id != 0 && m->target_id != c->node_id) {
         return vxc_error_set(err, VXC_EADDRESS,
                              "the peer expected node %llu at this address, but this is node %llu: "
@@ -283,7 +264,7 @@ static int read_challenge(struct link *link, const struct vxc_msg_peer_challenge
         (m->cluster_id.size != 0 && m->cluster_id.size != VXC_CLUSTER_ID_SIZE)) {
         return vxc_error_set(err, VXC_EPROTO, "malformed peer challenge");
     }
-    if (m->version < lowest_version(link) || m->version > vxc_cluster_version_max(c)) {
+    if (m->version < VXC_PEER_VERSION_MIN || m->version > vxc_cluster_version_max(c)) {
         return vxc_error_set(err, VXC_EVERSION,
                              "node %llu responded with unsupported peer protocol version %u",
                              (unsigned long long)m->node_id, m->version);
@@ -298,7 +279,6 @@ static int read_challenge(struct link *link, const struct vxc_msg_peer_challenge
     link->other.run_id = m->life;
     link->other.version = m->version;
     vxc_peer_identity_set_cluster_id(&link->other, m->cluster_id);
-    link->transcript.version = m->version;
     return 0;
 }
 

@@ -240,7 +240,7 @@ bool vxc_cluster_is_founding_without_peer(struct vxc_cluster *c, uint64_t peer)
     return is_founding(c) && vxc_configuration_find(vxc_cluster_founders(c), peer) < 0;
 }
 
-static void on_founding_conflict(struct vxc_cluster *c, const struct peer_identity *identity,
+void vxc_cluster_on_founding_conflict(struct vxc_cluster *c, const struct peer_identity *identity,
                                  const char *text)
 {
     char by[32];
@@ -289,7 +289,7 @@ int vxc_cluster_check_founders(struct vxc_cluster *c, const struct peer_identity
     bool peer_is_founding;
 
     if (founders.size == 0) {
-        return 0; /* the peer is joining, has compacted entry 1, or runs an older release */
+        return 0; /* the peer is joining, or has compacted entry 1 */
     }
     if (vxc_configuration_decode(founders, &theirs) != 0) {
         return vxc_error_set(err, VXC_EPROTO,
@@ -316,31 +316,9 @@ int vxc_cluster_check_founders(struct vxc_cluster *c, const struct peer_identity
         /* an anonymous dialer cannot stop this node; a real founder is checked when we dial it */
         vxc_cluster_report_dialer_conflict(c, identity, err->text);
     } else {
-        on_founding_conflict(c, identity, err->text);
+        vxc_cluster_on_founding_conflict(c, identity, err->text);
     }
     return VXC_EINVAL;
-}
-
-void vxc_cluster_on_handshake_refusal(struct vxc_cluster *c, const struct peer_identity *identity,
-                                      int code, const char *text)
-{
-    struct vxc_error err = {0};
-    char ids[VXC_MEMBER_IDS_TEXT_SIZE];
-
-    if (code == VXC_EINVAL) {
-        on_founding_conflict(c, identity, text);
-    } else if (code == VXC_ENOTFOUND &&
-               is_founding(
-                   c)) { /* older releases report a different founder list as an unknown member */
-        vxc_member_ids_text(&c->founders, ids);
-        (void)vxc_error_set(&err, VXC_EINVAL,
-                            "--initial-cluster differs: node %" PRIu64
-                            " lists the members %s, but node %" PRIu64
-                            " has a different list; restart founding members with the same "
-                            "list, or a new member with --join and vxc member add",
-                            c->node_id, ids, identity->id);
-        on_founding_conflict(c, identity, err.text);
-    }
 }
 
 /* ---- elections ---- */

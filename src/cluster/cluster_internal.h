@@ -30,10 +30,8 @@
 /* Supported peer protocol versions. Two nodes use their highest common version, and refuse each
  * other if there is none. Tests override these to build a future version. */
 #ifndef VXC_PEER_VERSION_MIN
-#define VXC_PEER_VERSION_MIN 1 /* the version of release 0.1.0 */
-/* Version 2: proofs cover whole messages and the TLS channel; 3: state format 2; 4: format 3; 5:
- * sites; 6: format 5; 7: format 6; 8: format 7. */
-#define VXC_PEER_VERSION_MAX 8
+#define VXC_PEER_VERSION_MIN 8 /* the version of release 0.5.0 */
+#define VXC_PEER_VERSION_MAX 8 /* see vxc_format_peer_version() */
 #endif
 
 enum {
@@ -382,9 +380,9 @@ const struct vxc_configuration *vxc_cluster_founders(struct vxc_cluster *c);
  * conflict is reported; VXC_EPROTO. */
 int vxc_cluster_check_founders(struct vxc_cluster *c, const struct peer_identity *identity,
                                struct vxc_slice founders, struct vxc_error *err);
-/* Handles an authenticated peer's refusal, and reports a conflict if the founders differ. */
-void vxc_cluster_on_handshake_refusal(struct vxc_cluster *c, const struct peer_identity *identity,
-                                      int code, const char *text);
+/* Reports that an authenticated peer has other founders, and stops this node if it must yield. */
+void vxc_cluster_on_founding_conflict(struct vxc_cluster *c, const struct peer_identity *identity,
+                                      const char *text);
 /* Whether a message of this kind must be dropped because it could found a second cluster. */
 bool vxc_link_must_drop_vote_message(const struct link *link, uint16_t kind);
 /* Whether this node is about to found a cluster without the peer. It never dials that peer, so it

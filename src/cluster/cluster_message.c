@@ -241,10 +241,9 @@ int vxc_peer_message_decode(uint16_t kind, struct vxc_slice payload, uint64_t pe
          kind == VXC_KIND_PEER_MEMBERS)) {
         return VXC_EKIND;
     }
-    /* A peer must send every field, except one that older releases do not have. */
+    /* A peer must send every field. */
     if (vxc_message_decode(layout, payload, &m) != 0 ||
-        payload.size + (kind == VXC_KIND_PEER_IMAGE ? sizeof m.peer_image.state_bytes : 0) <
-            vxc_message_payload_size(&m)) {
+        payload.size < vxc_message_payload_size(&m)) {
         return VXC_EPROTO;
     }
     memset(out, 0, sizeof *out);

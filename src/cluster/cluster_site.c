@@ -79,8 +79,7 @@ bool vxc_link_reject_if_removed_by_failover(struct link *link)
     char text[VXC_ERROR_TEXT_MAX];
 
     /* An empty node that reuses a removed id is refused by the membership check instead. */
-    if (f == NULL || !link->other.cluster_id_matches ||
-        link->other.version < VXC_PEER_VERSION_SITES) {
+    if (f == NULL || !link->other.cluster_id_matches) {
         return false;
     }
     for (size_t i = 0; i < f->removed_count; i++) {

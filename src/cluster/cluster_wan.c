@@ -6,7 +6,7 @@
 
 bool vxc_cluster_is_remote(const struct vxc_cluster *c, uint64_t id)
 {
-    return vxc_cluster_member_protocol_version(c, id) >= VXC_PEER_VERSION_SITES &&
+    return vxc_cluster_member_protocol_version(c, id) != 0 &&
            strcmp(vxc_cluster_site(c, id), vxc_cluster_site(c, c->node_id)) != 0;
 }
 
@@ -34,8 +34,7 @@ void vxc_cluster_update_cross_site_links(struct vxc_cluster *c)
         if (link->state != LINK_OPEN || !link->outgoing) {
             continue;
         }
-        link->is_remote = link->other.version >= VXC_PEER_VERSION_SITES &&
-                          vxc_cluster_is_remote(c, link->peer->id);
+        link->is_remote = vxc_cluster_is_remote(c, link->peer->id);
         link->is_asynchronous =
             link->is_remote && !(is_voter(c, c->node_id) && is_voter(c, link->peer->id));
         if (link->is_asynchronous != was_asynchronous) {
@@ -62,8 +61,7 @@ uint32_t vxc_cluster_list_peers_in_own_site(const struct vxc_cluster *c,
         if (peer->in == NULL || !vxc_cluster_is_connected(c, peer->id)) {
             /* a node without a state learns a peer's site only when the peer connects */
             *is_complete &= strcmp(site, own) != 0 && strcmp(site, VXC_SITE_DEFAULT) != 0;
-        } else if (strcmp(site, own) == 0 && peer->identity.version >= VXC_PEER_VERSION_SITES &&
-                   count < VXC_CONFIGURATION_MEMBERS_MAX) {
+        } else if (strcmp(site, own) == 0 && count < VXC_CONFIGURATION_MEMBERS_MAX) {
             ids[count++] = peer->id;
         }
     }

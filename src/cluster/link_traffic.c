@@ -7,8 +7,6 @@
 
 enum {
     PROGRESS_CHECK_MS = 100, /* between checks of a link's progress, which cost a system call */
-    /* From this protocol version, a node accepts probes and TimeoutNow on its outgoing link. */
-    URGENT_VERSION = 7,
 };
 
 static int send_frame(struct vxc_conn *conn, const struct vxc_message *message, uint8_t flags,
@@ -168,8 +166,7 @@ void vxc_link_on_frame(void *data, struct vxc_conn *conn, const struct vxc_frame
     } else if (!link->outgoing) {
         record_received_data(link);
         on_peer_message(link, frame);
-    } else if (link->other.version >= URGENT_VERSION &&
-               (frame->kind == VXC_KIND_PEER_PROBE || frame->kind == VXC_KIND_PEER_TIMEOUT_NOW)) {
+    } else if (frame->kind == VXC_KIND_PEER_PROBE || frame->kind == VXC_KIND_PEER_TIMEOUT_NOW) {
         on_peer_message(link, frame);
     } else if (frame->kind != VXC_KIND_ERROR_REPLY) { /* an error reply precedes a close */
         vxc_link_close(link, VXC_EPROTO, "the peer sent data on a send-only connection", false);
@@ -250,7 +247,7 @@ void vxc_link_send_urgent(struct link *link)
 {
     struct vxc_peer_message message;
 
-    if (link->other.version >= URGENT_VERSION && vxc_conn_outbound_bytes(link->conn) == 0 &&
+    if (vxc_conn_outbound_bytes(link->conn) == 0 &&
         vxc_replica_next_urgent_message(link->cluster->replica, link->peer->id, &message)) {
         (void)send_peer_message(link, &message); /* the replica repeats it */
     }

@@ -8,11 +8,7 @@
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 
-static const char *const LABELS_V1[VXC_PROVER_RESPONDER + 1] = {
-    [VXC_PROVER_DIALER] = "vxc peer: the one that dialed",
-    [VXC_PROVER_ACCEPTOR] = "vxc peer: the one that was dialed",
-};
-static const char *const LABELS_V2[] = {
+static const char *const LABELS[] = {
     [VXC_PROVER_DIALER] = "vxc peer 2: the one that dialed",
     [VXC_PROVER_ACCEPTOR] = "vxc peer 2: the one that was dialed",
     [VXC_PROVER_REQUESTER] = "vxc discovery: request",
@@ -58,12 +54,9 @@ int vxc_transcript_add(struct vxc_handshake_transcript *t, uint16_t kind, struct
         return VXC_EPROTO;
     }
     at = proof.size == 0 ? payload.size : (size_t)(proof.data - payload.data);
-    if (t->version == 1 && proof.size > 0) {
-        payload.size = at - 4; /* stop before the proof's length field */
-    }
     rv = vxc_buffer_append(&t->bytes, payload.data, payload.size);
     if (rv == 0) {
-        if (t->version != 1 && proof.size > 0) {
+        if (proof.size > 0) {
             memset(t->bytes.data + t->bytes.size - payload.size + at, 0, proof.size);
         }
         t->sizes[t->count++] = (uint32_t)payload.size;
@@ -75,14 +68,11 @@ int vxc_transcript_add(struct vxc_handshake_transcript *t, uint16_t kind, struct
 static int build_hmac_input(const struct vxc_handshake_transcript *t,
                             enum vxc_handshake_role prover, struct vxc_buffer *out)
 {
-    const char *label = t->version == 1 ? LABELS_V1[prover] : LABELS_V2[prover];
-    int rv = vxc_buffer_append(out, label, strlen(label) + 1);
+    int rv = vxc_buffer_append(out, LABELS[prover], strlen(LABELS[prover]) + 1);
 
-    if (t->version != 1) {
-        rv = rv != 0 ? rv : vxc_buffer_append(out, t->binding, sizeof t->binding);
-        for (int i = 0; i < VXC_PROOF_MESSAGES; i++) {
-            rv = rv != 0 ? rv : vxc_buffer_put_u32(out, t->sizes[i]);
-        }
+    rv = rv != 0 ? rv : vxc_buffer_append(out, t->binding, sizeof t->binding);
+    for (int i = 0; i < VXC_PROOF_MESSAGES; i++) {
+        rv = rv != 0 ? rv : vxc_buffer_put_u32(out, t->sizes[i]);
     }
     return rv != 0 ? rv : vxc_buffer_append(out, t->bytes.data, t->bytes.size);
 }

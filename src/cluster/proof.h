@@ -1,15 +1,10 @@
 /* Proofs that a node knows the cluster secret: an HMAC-SHA-256 of the handshake so far, keyed by
  * the secret. Its input is:
  *
- *   version 2   a label for the prover's role, with its NUL
- *               the 32-byte TLS channel binding
- *               the payload sizes of peer_hello, peer_challenge and peer_proof, u32 each;
- *                 0 = not sent yet
- *               these payloads as sent, with their proofs zeroed
- *   version 1   a different label for the prover's role, with its NUL
- *               the payloads of peer_hello and peer_challenge, up to the proof's length field
- *
- * The labels differ, so a proof of one version is never valid in the other.
+ *   a label for the prover's role, with its NUL
+ *   the 32-byte TLS channel binding
+ *   the payload sizes of peer_hello, peer_challenge and peer_proof, u32 each; 0 = not sent yet
+ *   these payloads as sent, with their proofs zeroed
  */
 #ifndef VXC_CLUSTER_PROOF_H
 #define VXC_CLUSTER_PROOF_H
@@ -36,7 +31,6 @@ enum vxc_handshake_role {
 
 /* The handshake messages of a connection. Zero-initialize it, and free `bytes`. */
 struct vxc_handshake_transcript {
-    uint8_t version; /* peer protocol version; set once negotiated, after peer_hello */
     uint8_t binding[VXC_BINDING_SIZE]; /* TLS channel binding; zero in plaintext; set first */
     uint32_t sizes[VXC_PROOF_MESSAGES];
     uint32_t count;

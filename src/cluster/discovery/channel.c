@@ -19,7 +19,6 @@ static int begin_exchange(struct vxc_discovery_channel *channel, bool outgoing,
 {
     const struct vxc_tls_stream *tls = vxc_conn_tls(channel->conn);
 
-    channel->transcript.version = VXC_PEER_VERSION_MAX;
     if (tls != NULL && !vxc_tls_stream_channel_binding(tls, channel->transcript.binding)) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
     }
@@ -157,15 +156,14 @@ int vxc_discovery_read_response(struct vxc_discovery_channel *channel,
     if (is_decoded && frame->kind == VXC_KIND_ERROR_REPLY) {
         vxc_peer_copy_sanitized_text(m.error_reply.message, response->reason,
                                      sizeof response->reason);
-        return m.error_reply.code == VXC_EKIND
-                   ? vxc_error_set(err, VXC_EKIND, "it runs a release without --discover")
-                   : vxc_error_set(err, VXC_EDENIED, "%s", response->reason);
+        return vxc_error_set(err, VXC_EDENIED, "%s", response->reason);
     }
     if (!is_decoded || frame->kind != VXC_KIND_PEER_DISCOVER_REPLY || r->incarnation == 0 ||
         r->admitted_id > UINT32_MAX || vxc_founders_decode(r->founders, &response->promised) != 0 ||
         !read_id(r->cluster_id, &response->has_cluster_id, response->cluster_id)) {
         return vxc_error_set(err, VXC_EPROTO,
-                             "unexpected response: it may run a release without --discover");
+                             "unexpected response: check that the address belongs to a vxcd of "
+                             "release 0.5.0 or later");
     }
     response->incarnation = r->incarnation;
     response->run_id = r->life;

@@ -39,8 +39,7 @@ struct vxc_fetch {
     uint64_t requested_ms; /* last request or piece; retries are timed from here */
 
     uint64_t snapshot_id;    /* assigned by the peer */
-    uint64_t file_bytes;     /* 0 if streamed; an empty piece then marks the end */
-    uint64_t state_bytes;    /* an estimate; 0 from an older release */
+    uint64_t state_bytes;    /* an estimate */
     uint64_t requested_end;  /* pieces are requested up to this offset */
     bool is_backlogged;      /* no request is in flight, because the thread is behind */
     uint64_t corrupt_offset; /* offset of the last corrupt chunk */
@@ -248,11 +247,10 @@ static void request_pieces(struct vxc_fetch *f)
 {
     const struct vxc_spool_range range = vxc_spool_range(f->unpacker.spool);
     const uint64_t window = (uint64_t)VXC_PEER_SNAPSHOT_INFLIGHT * VXC_PEER_SNAPSHOT_READ_SIZE;
-    const uint64_t end = f->file_bytes != 0 ? f->file_bytes : UINT64_MAX;
 
     f->is_backlogged = false;
     f->requested_end = vxc_max_u64(f->requested_end, range.end);
-    while (f->requested_end < vxc_min_u64(end, range.end + window) &&
+    while (f->requested_end < range.end + window &&
            f->requested_end + VXC_PEER_SNAPSHOT_READ_SIZE <=
                range.begin + VXC_SNAPSHOT_BUFFER_BYTES) {
         struct vxc_message m = {.kind = VXC_KIND_PEER_IMAGE_READ};
@@ -260,7 +258,7 @@ static void request_pieces(struct vxc_fetch *f)
         m.peer_image_read = (struct vxc_msg_peer_image_read){
             .image = f->snapshot_id,
             .offset = f->requested_end,
-            .size = (uint32_t)vxc_min_u64(end - f->requested_end, VXC_PEER_SNAPSHOT_READ_SIZE),
+            .size = VXC_PEER_SNAPSHOT_READ_SIZE,
             .stored = range.begin};
         if (f->options.send(f->options.data, f->peer, &m) != 0) {
             return; /* retried later */
@@ -307,7 +305,6 @@ static void on_snapshot(struct vxc_fetch *f, const struct vxc_msg_peer_image *sn
 {
     struct vxc_unpacker_position *position = &f->unpacker.position;
     const bool fetching = f->state == VXC_FETCH_RECEIVING;
-    const uint64_t bytes = snapshot->file_bytes != 0 ? snapshot->file_bytes : snapshot->state_bytes;
 
     if (snapshot->term != 0 || snapshot->image == 0 || snapshot->index < f->index ||
         (fetching && snapshot->image == f->snapshot_id) ||
@@ -320,7 +317,6 @@ static void on_snapshot(struct vxc_fetch *f, const struct vxc_msg_peer_image *sn
         f->unpacker.info.raw_bytes = 0;
     }
     f->snapshot_id = snapshot->image;
-    f->file_bytes = snapshot->file_bytes;
     f->state_bytes = snapshot->state_bytes;
     f->requested_end = f->resumed_at = position->offset;
     if (check_snapshot_term(f, snapshot->index_term, &f->err) != 0 || start_unpacker(f) != 0) {
@@ -331,11 +327,11 @@ static void on_snapshot(struct vxc_fetch *f, const struct vxc_msg_peer_image *sn
     f->leftovers_due_ms = 0;
     vxc_logger_event(f->options.logger, VXC_LOGGED_IMAGE_FETCH_BEGUN,
                      "peer=%" PRIu64 " image=%" PRIu64 " index=%" PRIu64 " bytes=%" PRIu64, f->peer,
-                     f->snapshot_id, snapshot->index, bytes);
+                     f->snapshot_id, snapshot->index, f->state_bytes);
     if (f->resumed_at != 0) {
         vxc_logger_event(f->options.logger, VXC_LOGGED_IMAGE_FETCH_RESUMED,
                          "peer=%" PRIu64 " image=%" PRIu64 " at=%" PRIu64 " bytes=%" PRIu64,
-                         f->peer, f->snapshot_id, f->resumed_at, bytes);
+                         f->peer, f->snapshot_id, f->resumed_at, f->state_bytes);
     }
     request_pieces(f);
 }
@@ -350,7 +346,7 @@ static void on_piece(struct vxc_fetch *f, uint64_t offset, struct vxc_slice piec
         return;
     }
     (void)vxc_spool_put(f->unpacker.spool, piece.data, piece.size, NULL); /* it fits */
-    if (f->file_bytes != 0 ? end >= f->file_bytes : piece.size == 0) {
+    if (piece.size == 0) { /* marks the end */
         end_stream(f);
     } else {
         f->requested_ms = now_ms(f); /* more pieces are in flight */
@@ -543,14 +539,10 @@ void vxc_fetch_progress(const struct vxc_fetch *fetch, uint64_t *done, uint64_t 
     const bool fetching = fetch->state == VXC_FETCH_RECEIVING;
     const bool has_all = fetch->state == VXC_FETCH_VERIFYING || fetch->state == VXC_FETCH_READY;
 
-    *total = !fetching && !has_all    ? 0
-             : fetch->file_bytes != 0 ? fetch->file_bytes
-                                      : fetch->state_bytes;
+    *total = fetching || has_all ? fetch->state_bytes : 0;
     *done = *total;
     if (fetching && *total != 0) {
-        *done = vxc_min_u64(*total - 1, fetch->file_bytes != 0
-                                            ? vxc_spool_range(fetch->unpacker.spool).end
-                                            : fetch->unpacked_bytes);
+        *done = vxc_min_u64(*total - 1, fetch->unpacked_bytes);
     }
 }
 

@@ -4,8 +4,8 @@
  * requested. A thread then writes it into a spool (storage/snapshot/spool.h), from which its owner
  * reads. A streamed snapshot needs no disk space, but its commit stays pinned for as long as the
  * writer waits for the reader; throttle.h limits that cost. A staged (not streamed) snapshot goes
- * to a temporary file from its first byte, because older clients and peers may wait for the end
- * before they read.
+ * to a temporary file from its first byte, because a client that requests no stream may wait for
+ * the end before it reads.
  *
  * One snapshot is made at a time. After its reader has been behind for VXC_SNAPSHOT_EXCLUSIVE_MS,
  * the next one starts concurrently. A snapshot ends with its owner, or after VXC_SNAPSHOT_IDLE_MS

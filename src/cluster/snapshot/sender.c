@@ -44,7 +44,6 @@ struct receiving_peer {
     bool is_waiting; /* the request `want` has not been answered with a snapshot id yet */
     struct vxc_msg_peer_image_want want;
     uint64_t id; /* of its snapshot job; 0 = none */
-    bool is_streamed;
     uint64_t state_bytes;                /* size of the state when the job began */
     struct vxc_snapshot_job_status view; /* `metadata` is valid only within a turn */
     uint64_t snapshot_index;             /* the snapshot's last entry; 0 = not known yet */
@@ -323,7 +322,7 @@ static void offer_snapshot_to_peer(struct vxc_snapshot_sender *s, struct receivi
 static void begin_snapshot(struct vxc_snapshot_sender *s, struct receiving_peer *c)
 {
     const struct vxc_snapshot_job_request request = {
-        .owner = c, .compression = VXC_SNAPSHOT_CODEC_LZ4, .is_streamed = c->want.stream};
+        .owner = c, .compression = VXC_SNAPSHOT_CODEC_LZ4, .is_streamed = true};
     const uint64_t applied = vxc_fsm_applied_index(s->fsm);
     struct vxc_error err = {0};
 
@@ -332,7 +331,6 @@ static void begin_snapshot(struct vxc_snapshot_sender *s, struct receiving_peer 
         c->is_waiting = false;
     } else if (now_ms(s) >= s->retry_ms && !is_remote_transfer_postponed(s, c) &&
                vxc_snapshot_jobs_begin(s->snapshots, &request, &c->id, &err) == 0) {
-        c->is_streamed = request.is_streamed;
         c->state_bytes = vxc_store_size(s->store);
         c->held_index = applied;
     }
@@ -353,19 +351,12 @@ static void poll_snapshot(struct vxc_snapshot_sender *s, struct receiving_peer *
     }
 }
 
-/* A snapshot that is not streamed must be complete, because older peers need its size first. */
-static bool is_snapshot_ready_to_announce(const struct receiving_peer *c)
-{
-    return c->is_streamed ? c->snapshot_index != 0 : c->view.is_ready;
-}
-
 static void announce_snapshot(struct vxc_snapshot_sender *s, struct receiving_peer *c)
 {
     const struct vxc_snapshot_metadata *info = c->view.metadata;
     struct vxc_message m = {.kind = VXC_KIND_PEER_IMAGE};
 
     m.peer_image.image = wire_id(s, c);
-    m.peer_image.file_bytes = c->is_streamed ? 0 : info->file_bytes;
     m.peer_image.index = info->applied_index;
     m.peer_image.index_term = info->applied_term;
     m.peer_image.configuration_index = info->configuration_index;
@@ -384,10 +375,9 @@ static bool can_reuse_snapshot_for_request(struct vxc_snapshot_sender *s,
     const bool has_shrunk =
         c->state_bytes >= VXC_DISK_FLOOR_BYTES && vxc_store_size(s->store) < c->state_bytes / 2;
 
-    return c->is_streamed == c->want.stream &&
-           (c->snapshot_index == 0 ||
-            (c->snapshot_index >= c->want.index && offset >= c->view.first_offset &&
-             (offset != 0 || !has_shrunk)));
+    return c->snapshot_index == 0 ||
+           (c->snapshot_index >= c->want.index && offset >= c->view.first_offset &&
+            (offset != 0 || !has_shrunk));
 }
 
 /* ---- pieces ---- */
@@ -474,7 +464,7 @@ static void on_snapshot_request(struct vxc_snapshot_sender *s, uint64_t peer,
     c->is_waiting = true;
     c->want = *want;
     c->read_count = 0;
-    if (!is_snapshot_ready_to_announce(c)) {
+    if (c->snapshot_index == 0) {
         /* not ready: respond with a value in `offset` that changes while the snapshot or its commit
          * advances */
         send_status_code(s, peer, 0,
@@ -490,7 +480,7 @@ static void on_read(struct vxc_snapshot_sender *s, uint64_t peer,
 {
     struct receiving_peer *c = find_or_add_receiving_peer(s, peer);
 
-    if (c == NULL || !is_snapshot_ready_to_announce(c) || read->image != wire_id(s, c)) {
+    if (c == NULL || c->snapshot_index == 0 || read->image != wire_id(s, c)) {
         send_status_code(s, peer, read->image, read->offset, VXC_ENOTFOUND);
         return;
     }
@@ -533,7 +523,7 @@ static void advance_transfer(struct vxc_snapshot_sender *s, struct receiving_pee
     }
     if (c->is_waiting && c->id == 0) {
         begin_snapshot(s, c);
-    } else if (c->is_waiting && is_snapshot_ready_to_announce(c)) {
+    } else if (c->is_waiting && c->snapshot_index != 0) {
         announce_snapshot(s, c);
     }
 }

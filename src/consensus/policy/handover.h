@@ -26,8 +26,8 @@
 struct vxc_handover_follower {
     uint64_t id;
     struct vxc_peer_health_report report;
-    /* The follower has sent no report in this term, as before release 0.4.0. `report` is then zero,
-     * except for an impairment that the primary knows from other messages. */
+    /* The follower has sent no report in this term yet. `report` is then zero, except for an
+     * impairment that the primary knows from other messages. */
     bool lacks_report;
     bool is_ahead;      /* it has stored entries that the primary has not */
     bool is_far_behind; /* it would not catch up before a transfer times out */

@@ -137,12 +137,6 @@ bool vxc_replica_disk_blocks_message(struct vxc_replica *replica,
 {
     const uint64_t term = vxc_engine_term(replica->engine);
 
-    if (replica->state_watch.hangs && message->type == VXC_PEER_ENGINE &&
-        message->engine.type == VXC_ENGINE_TIMEOUT_NOW) {
-        /* refuse the primary role; a primary before release 0.4.0 offers it even to an impaired
-         * follower */
-        return true;
-    }
     if (!is_log_stuck(replica) && vxc_replica_now_ms(replica) >= replica->vote_retry_ms) {
         return false;
     }

@@ -11,7 +11,6 @@
 
 /* ---- the input of the decision ---- */
 
-/* Members before release 0.4.0 send no report. */
 static bool has_health_report_in_term(const struct vxc_replica *replica,
                                       const struct vxc_replica_peer *peer)
 {

@@ -46,8 +46,7 @@ uint64_t vxc_replica_oldest_index_members_need(const struct vxc_replica *replica
     struct vxc_configuration newest;
 
     if (replica->role != VXC_ENGINE_LEADER) {
-        /* members_index came from the primary and may be outdated; a primary before release 0.2.0
-         * sends none. */
+        /* members_index came from the primary and may be outdated. */
         return replica->remote.count > 0 ||
                        is_replay_cheaper_than_snapshot(replica, r->members_index)
                    ? r->members_index

@@ -76,7 +76,7 @@ enum {
     VXC_POLLED_CANNOT_STORE = 2,
     VXC_POLLED_CONFIGURED = 4,
     VXC_POLLED_OTHER_VOTERS = 8,
-    VXC_POLLED_SENDS_LOG = 16,
+    VXC_POLLED_SENDS_LOG = 16, /* always set; release 0.5.0 copies no log without it */
 };
 
 struct vxc_peer_failover_poll_result {

@@ -205,7 +205,7 @@ int vxc_config_check_admin(const char *address, bool has_tls, struct vxc_error *
     return 0;
 }
 
-/* Validates a string option that another module parses; "" is valid. VXC_EINVAL. */
+/* Validates what the table of options cannot express; "" is valid. VXC_EINVAL. */
 static int check_option_syntax(const struct vxc_option *o, const struct vxc_config *config,
                                struct vxc_error *err)
 {
@@ -216,6 +216,15 @@ static int check_option_syntax(const struct vxc_option *o, const struct vxc_conf
     if (strcmp(o->name, "cluster-id") == 0 && is_given(config->cluster_id) &&
         vxc_cluster_parse_id(config->cluster_id, id, err) != 0) {
         return vxc_error_prefix(err, "--cluster-id");
+    }
+    if (strcmp(o->name, "state-format") == 0 && config->state_format != 0 &&
+        config->state_format < VXC_FORMAT_SERVED_MIN) {
+        return vxc_error_set(err, VXC_EINVAL,
+                             "--state-format: cannot hold format %" PRIu64
+                             ", because this release migrates every state to format %d or later; "
+                             "remove the option, or stay on the release that you run "
+                             "(docs/operators/upgrade.md)",
+                             config->state_format, VXC_FORMAT_SERVED_MIN);
     }
     if (strcmp(o->name, "admin") == 0 && is_given(config->admin)) {
         return vxc_config_check_admin(config->admin, is_given(config->tls), err);

@@ -1,6 +1,5 @@
 /* Streams a snapshot from a node through its client protocol, for `vxc snapshot save` and for
- * scheduled backups. A node of an older release ignores the request to stream and stages the
- * snapshot, which the same loop reads. */
+ * scheduled backups. */
 #ifndef VXC_NODE_DATA_SNAPSHOT_DOWNLOAD_H
 #define VXC_NODE_DATA_SNAPSHOT_DOWNLOAD_H
 

@@ -101,7 +101,7 @@ static bool may_be_promoted_to_voter(const struct vxc_node *n)
     return is_standby(n) && (intended == 0 || voters < intended);
 }
 
-/* The member that responded; 0 = none. A release without discovery returns only an error. */
+/* The member that responded; 0 = none. */
 static uint64_t responding_member_id(const struct vxc_node *n,
                                      const struct vxc_discovery_query_result *answer)
 {
@@ -109,16 +109,11 @@ static uint64_t responding_member_id(const struct vxc_node *n,
     const uint32_t count = vxc_cluster_members(n->cluster, members);
     const struct vxc_discovery_response *r = &answer->response;
     const uint8_t *cluster_id = vxc_node_cluster_id(n);
-    const bool is_older = answer->error.code == VXC_EKIND || answer->error.code == VXC_EPROTO;
     const bool is_ours = answer->error.code == 0 && r->has_cluster_id && cluster_id != NULL &&
                          memcmp(r->cluster_id, cluster_id, VXC_CLUSTER_ID_SIZE) == 0;
 
     for (uint32_t i = 0; i < count; i++) {
-        const char *address = vxc_cluster_address(n->cluster, members[i].id);
-
-        if ((is_ours && members[i].id == r->node_id) ||
-            (is_older && (vxc_address_is_same(address, answer->address) ||
-                          vxc_address_is_same(address, answer->name)))) {
+        if (is_ours && members[i].id == r->node_id) {
             return members[i].id;
         }
     }

@@ -289,17 +289,14 @@ static void put_last_failover(struct writer *w, const struct vxc_failover *f)
     close_object(w);
 }
 
-/* A follower's own commit index ends at its last entry, so only the lag shows what it lacks. A
- * primary before 0.2.0 does not support that measurement. */
+/* A follower's own commit index ends at its last entry, so only the lag shows what it lacks. */
 static bool is_catching_up(const struct vxc_node *n, const struct replica_view *r)
 {
     if (n->state == VXC_STATE_INSTALLING || r->replica.primary_id == 0) {
         return true;
     }
     return !r->is_primary &&
-           r->lag_ms > VXC_HEALTH_STARTED_LAG_MS + n->options.election_timeout_ms &&
-           vxc_cluster_member_protocol_version(n->cluster, r->replica.primary_id) >=
-               VXC_PEER_VERSION_SITES;
+           r->lag_ms > VXC_HEALTH_STARTED_LAG_MS + n->options.election_timeout_ms;
 }
 
 static void put_sites(struct writer *w, const struct vxc_node *n, const struct replica_view *r)

@@ -2,7 +2,6 @@ vxc_test(cluster cluster_spec LINK vxc_cluster)
 vxc_test(cluster cluster_message LINK vxc_cluster)
 vxc_test(cluster cluster_refusal LINK vxc_cluster)
 vxc_test(cluster cluster_identity LINK vxc_cluster -Wl,--wrap=vxc_link_close,--wrap=vxc_replica_status)
-vxc_test(cluster cluster_version LINK vxc_cluster)
 vxc_test(cluster cluster_handshake LINK vxc_cluster -Wl,--wrap=vxc_link_send,--wrap=vxc_link_close
 -Wl,--wrap=vxc_link_on_handshake_complete,--wrap=vxc_conn_address,--wrap=vxc_cluster_check_membership,--wrap=vxc_peer_send_error)
 vxc_test(cluster compression LINK vxc_cluster)

@@ -18,7 +18,7 @@ static void the_handshake_of_a_member_is_accepted(void **state)
     end_world();
 }
 
-/* Says hello and proves it in version 2 or later; `sent` follows the proof, made of `proved`. */
+/* Says hello and proves it; `sent` follows the proof, made of `proved`. */
 static int enter_2(struct person *p, const char *proved, const char *sent)
 {
     struct vxc_message proof = caller_message(VXC_KIND_PEER_PROOF);
@@ -31,7 +31,7 @@ static int enter_2(struct person *p, const char *proved, const char *sent)
     assert_true(caller_dial(&c, world.ports[0], PATIENCE_S));
     assert_true(caller_post(&c, hello_of(p), false) > 0);
     assert_int_equal(answer(&c, VXC_KIND_PEER_CHALLENGE, &m, p), 0);
-    assert_int_equal(m.peer_challenge.version, p->hello.peer_hello.version_max);
+    assert_int_equal(m.peer_challenge.version, PEER_VERSION);
     hmac_2(SECRET, false, &p->hello, &m, vxc_slice(NULL, 0), "", expected);
     assert_true(vxc_slice_equal(m.peer_challenge.proof, vxc_slice(expected, 32)));
     hmac_2(SECRET, true, &p->hello, &m, vxc_slice(NULL, 0), proved, expected);
@@ -53,7 +53,7 @@ static void the_newest_common_version_is_spoken(void **state)
     (void)state;
     make_world(SECRET, 1);
     p = third_person(1);
-    for (unsigned max = 2; max < 5; max++) {
+    for (unsigned max = PEER_VERSION; max < PEER_VERSION + 3; max++) {
         p.hello.peer_hello.version_max = (uint8_t)max;
         assert_int_equal(enter_2(&p, "", ""), 0);
     }
@@ -118,7 +118,8 @@ static void a_hello_with_future_versions_and_extra_fields_is_parsed(void **state
         uint8_t min, max;
         int code;
     } cases[] = {
-        {1, 1, 0}, {1, 2, 0}, {0, 255, 0}, {2, 2, 0}, {9, 9, VXC_EVERSION}, {9, 255, VXC_EVERSION}};
+        {1, 8, 0},           {8, 8, 0},           {0, 255, 0},         {8, 9, 0},
+        {1, 1, VXC_EVERSION}, {1, 7, VXC_EVERSION}, {9, 9, VXC_EVERSION}, {9, 255, VXC_EVERSION}};
     (void)state;
     make_world(NULL, NODES);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -137,7 +138,7 @@ static void a_hello_with_future_versions_and_extra_fields_is_parsed(void **state
         assert_true(caller_send(&c, c.out.data, c.out.size));
         assert_int_equal(answer(&c, VXC_KIND_PEER_CHALLENGE, &m, &p), cases[i].code);
         assert_true(cases[i].code == 0 ||
-                    strstr(p.text, "run releases that have a version in common"));
+                    strstr(p.text, "upgrade the older member"));
         caller_hang_up(&c);
     }
     end_world();

@@ -6,8 +6,7 @@
 /* ---- whom a node believes ---- */
 
 /* A node dials the third one: its hello, on an accepted connection. */
-static void be_dialed_by(uint64_t node, struct caller *c, struct vxc_message *hello,
-                         struct vxc_buffer *transcript)
+static void be_dialed_by(uint64_t node, struct caller *c, struct vxc_message *hello)
 {
     uint32_t id;
 
@@ -22,28 +21,24 @@ static void be_dialed_by(uint64_t node, struct caller *c, struct vxc_message *he
     assert_int_equal(hello->peer_hello.target_id, THIRD);
     assert_int_equal(hello->peer_hello.life >> 32, 1);
     assert_int_not_equal(hello->peer_hello.incarnation, 0);
-    vxc_buffer_clear(transcript);
-    assert_int_equal(vxc_message_encode(hello, transcript), 0);
 }
 
-static void be_dialed(struct caller *c, struct vxc_message *hello, struct vxc_buffer *transcript)
+static void be_dialed(struct caller *c, struct vxc_message *hello)
 {
-    be_dialed_by(1, c, hello, transcript);
+    be_dialed_by(1, c, hello);
 }
 
 static struct vxc_message challenge_of(struct person *p, const char *secret,
-                                       struct vxc_buffer *transcript, uint8_t proof[32])
+                                       const struct vxc_message *hello, uint8_t proof[32])
 {
     struct vxc_message m = caller_message(VXC_KIND_PEER_CHALLENGE);
 
-    m.peer_challenge.version = 1;
+    m.peer_challenge.version = PEER_VERSION;
     m.peer_challenge.node_id = THIRD;
     m.peer_challenge.incarnation = INCARNATION;
     m.peer_challenge.life = LIFE;
     m.peer_challenge.nonce = vxc_slice(p->nonce, sizeof p->nonce);
-    assert_int_equal(vxc_message_encode(&m, transcript), 0);
-    transcript->size -= 4;
-    hmac(secret, "vxc peer: the one that was dialed", transcript, proof);
+    hmac_2(secret, false, hello, &m, vxc_slice(NULL, 0), "", proof);
     m.peer_challenge.proof = vxc_slice(proof, 32);
     return m;
 }
@@ -53,7 +48,6 @@ static void only_a_refusal_by_an_authenticated_member_stops_a_node(void **state)
     struct person p = third_person(0);
     struct vxc_message refusal = for_ever_refused();
     struct vxc_message m, challenge;
-    struct vxc_buffer transcript = {0};
     struct vxc_error err = {0};
     struct caller c;
     uint8_t proof[32];
@@ -61,32 +55,29 @@ static void only_a_refusal_by_an_authenticated_member_stops_a_node(void **state)
     (void)state;
     make_world(SECRET, 1);
 
-    be_dialed(&c, &m, &transcript); /* before anything was proved */
+    be_dialed(&c, &m); /* before anything was proved */
     send_message(&c, &refusal);
     assert_false(caller_next(&c, &m, &id));
     caller_hang_up(&c);
 
-    be_dialed(&c, &m, &transcript); /* with a secret of its own */
-    challenge = challenge_of(&p, "another secret of enough bytes", &transcript, proof);
+    be_dialed(&c, &m); /* with a secret of its own */
+    challenge = challenge_of(&p, "another secret of enough bytes", &m, proof);
     send_message(&c, &challenge);
     send_message(&c, &refusal);
     assert_false(caller_next(&c, &m, &id)); /* and gets no proof to learn from */
     caller_hang_up(&c);
     assert_int_equal(vxc_node_ended(world.members[0].node, &err), 0);
 
-    be_dialed(&c, &m, &transcript);
-    challenge = challenge_of(&p, SECRET, &transcript, proof);
+    be_dialed(&c, &m);
+    challenge = challenge_of(&p, SECRET, &m, proof);
     send_message(&c, &challenge);
     assert_true(caller_next(&c, &m, &id));
     assert_int_equal(m.kind, VXC_KIND_PEER_PROOF);
-    hmac(SECRET, "vxc peer: the one that dialed", &transcript, proof);
-    assert_true(vxc_slice_equal(m.peer_proof.proof, vxc_slice(proof, 32)));
     send_message(&c, &refusal);
     until(has_ended);
     assert_int_equal(vxc_node_ended(world.members[0].node, &err), VXC_EFOREIGN);
     assert_non_null(strstr(err.text, "you lost your disk"));
     caller_hang_up(&c);
-    vxc_buffer_free(&transcript);
     end_world();
 }
 
@@ -95,7 +86,6 @@ static void a_transient_refusal_is_retried(void **state)
     struct person p = third_person(0);
     struct vxc_message refusal = for_ever_refused();
     struct vxc_message m, challenge;
-    struct vxc_buffer transcript = {0};
     struct caller c;
     uint8_t proof[32];
     uint32_t id;
@@ -103,8 +93,8 @@ static void a_transient_refusal_is_retried(void **state)
     make_world(SECRET, 1);
     refusal.error_reply.code = VXC_ENOTFOUND;
     for (int i = 0; i < 3; i++) {
-        be_dialed(&c, &m, &transcript);
-        challenge = challenge_of(&p, SECRET, &transcript, proof);
+        be_dialed(&c, &m);
+        challenge = challenge_of(&p, SECRET, &m, proof);
         send_message(&c, &challenge);
         assert_true(caller_next(&c, &m, &id));
         send_message(&c, &refusal);
@@ -112,55 +102,10 @@ static void a_transient_refusal_is_retried(void **state)
         caller_hang_up(&c);
     }
     assert_int_equal(vxc_node_ended(world.members[0].node, NULL), 0);
-    vxc_buffer_free(&transcript);
     end_world();
 }
 
-/* Somebody stands between two nodes and changes what they say of their versions. He would have to
- * prove it. */
-static void a_version_downgrade_attack_fails_the_handshake(void **state)
-{
-    struct person p;
-    struct vxc_message hello, m, challenge;
-    struct vxc_buffer transcript = {0};
-    struct caller c;
-    uint8_t proof[32];
-    uint32_t id;
-    (void)state;
-    make_world(SECRET, 1);
-
-    be_dialed(&c, &hello, &transcript); /* the one that dials is told that the other is old */
-    assert_int_equal(hello.peer_hello.version_max, 8);
-    hello.peer_hello.version_max = 1;
-    vxc_buffer_clear(&transcript);
-    assert_int_equal(vxc_message_encode(&hello, &transcript), 0);
-    p = third_person(0);
-    challenge = challenge_of(&p, SECRET, &transcript, proof);
-    send_message(&c, &challenge);
-    assert_false(caller_next(&c, &m, &id)); /* and proves nothing */
-    caller_hang_up(&c);
-
-    p = third_person(1); /* the one that is dialed is told so */
-    assert_true(caller_dial(&c, world.ports[0], PATIENCE_S));
-    assert_true(caller_post(&c, hello_of(&p), false) > 0);
-    assert_int_equal(answer(&c, VXC_KIND_PEER_CHALLENGE, &challenge, &p), 0);
-    assert_int_equal(challenge.peer_challenge.version, 1);
-    p.hello.peer_hello.version_max = 8; /* as it was said */
-    vxc_buffer_clear(&transcript);
-    transcribe(&p.hello, &challenge, &transcript);
-    hmac(SECRET, "vxc peer: the one that was dialed", &transcript, proof);
-    assert_false(vxc_slice_equal(challenge.peer_challenge.proof, vxc_slice(proof, 32)));
-    hmac(SECRET, "vxc peer: the one that dialed", &transcript, proof);
-    m = caller_message(VXC_KIND_PEER_PROOF);
-    m.peer_proof.proof = vxc_slice(proof, 32);
-    assert_true(caller_post(&c, &m, false) > 0);
-    assert_int_equal(answer(&c, VXC_KIND_PEER_WELCOME, &m, &p), VXC_ESECRET);
-    caller_hang_up(&c);
-    vxc_buffer_free(&transcript);
-    end_world();
-}
-
-static void a_dialing_node_sends_a_valid_version_2_proof(void **state)
+static void a_dialing_node_sends_a_valid_proof(void **state)
 {
     const struct vxc_configuration three = {
         3, {{1, VXC_MEMBER_VOTER}, {2, VXC_MEMBER_VOTER}, {3, VXC_MEMBER_VOTER}}};
@@ -168,15 +113,14 @@ static void a_dialing_node_sends_a_valid_version_2_proof(void **state)
     struct person p = third_person(0);
     struct vxc_message hello, m;
     struct vxc_message challenge = caller_message(VXC_KIND_PEER_CHALLENGE);
-    struct vxc_buffer transcript = {0};
     struct caller c;
     uint8_t proof[32];
     uint8_t expected[32];
     uint32_t id;
     (void)state;
     make_world(SECRET, 1);
-    be_dialed(&c, &hello, &transcript);
-    challenge.peer_challenge.version = 2;
+    be_dialed(&c, &hello);
+    challenge.peer_challenge.version = PEER_VERSION;
     challenge.peer_challenge.node_id = THIRD;
     challenge.peer_challenge.incarnation = INCARNATION;
     challenge.peer_challenge.life = LIFE;
@@ -192,7 +136,6 @@ static void a_dialing_node_sends_a_valid_version_2_proof(void **state)
     vxc_buffer_free(&founders);
     assert_true(vxc_slice_equal(m.peer_proof.proof, vxc_slice(expected, 32)));
     caller_hang_up(&c);
-    vxc_buffer_free(&transcript);
     end_world();
 }
 
@@ -209,13 +152,12 @@ static void welcome(uint64_t node, struct caller *c)
     struct vxc_message greeting = caller_message(VXC_KIND_PEER_WELCOME);
     struct person p = third_person(0);
     struct vxc_message m, challenge;
-    struct vxc_buffer transcript = {0};
     uint8_t proof[32];
     uint32_t id;
 
     for (const time_t start_s = test_now_s();; test_check_hang(start_s)) {
-        be_dialed_by(node, c, &m, &transcript);
-        challenge = challenge_of(&p, SECRET, &transcript, proof);
+        be_dialed_by(node, c, &m);
+        challenge = challenge_of(&p, SECRET, &m, proof);
         send_message(c, &challenge);
         if (caller_next(c, &m, &id)) {
             break;
@@ -224,7 +166,6 @@ static void welcome(uint64_t node, struct caller *c)
     }
     assert_int_equal(m.kind, VXC_KIND_PEER_PROOF);
     send_message(c, &greeting);
-    vxc_buffer_free(&transcript);
 }
 
 /* Its machine takes what fits its buffers, and no more: nobody reads there. */
@@ -277,8 +218,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_a_refusal_by_an_authenticated_member_stops_a_node),
         cmocka_unit_test(a_transient_refusal_is_retried),
-        cmocka_unit_test(a_version_downgrade_attack_fails_the_handshake),
-        cmocka_unit_test(a_dialing_node_sends_a_valid_version_2_proof),
+        cmocka_unit_test(a_dialing_node_sends_a_valid_proof),
         cmocka_unit_test(a_member_that_stops_reading_is_disconnected_and_redialed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

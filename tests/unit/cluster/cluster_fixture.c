@@ -229,8 +229,8 @@ struct person third_person(uint64_t target)
     struct person p = {.hello = caller_message(VXC_KIND_PEER_HELLO)};
 
     p.secret = world.secret_file[0] != '\0' ? SECRET : NULL;
-    p.hello.peer_hello.version_min = 1;
-    p.hello.peer_hello.version_max = 1;
+    p.hello.peer_hello.version_min = PEER_VERSION;
+    p.hello.peer_hello.version_max = PEER_VERSION;
     p.hello.peer_hello.node_id = THIRD;
     p.hello.peer_hello.target_id = target;
     p.hello.peer_hello.incarnation = INCARNATION;
@@ -248,7 +248,7 @@ const struct vxc_message *hello_of(struct person *p)
     return &p->hello;
 }
 
-void hmac(const char *secret, const char *word, const struct vxc_buffer *transcript,
+static void hmac(const char *secret, const char *word, const struct vxc_buffer *transcript,
           uint8_t proof[32])
 {
     struct vxc_buffer all = {0};
@@ -260,17 +260,6 @@ void hmac(const char *secret, const char *word, const struct vxc_buffer *transcr
         HMAC(EVP_sha256(), secret, (int)strlen(secret), all.data, all.size, proof, &size));
     assert_int_equal(size, 32);
     vxc_buffer_free(&all);
-}
-
-void transcribe(const struct vxc_message *hello, const struct vxc_message *challenge,
-                struct vxc_buffer *out)
-{
-    struct vxc_message bare = *challenge;
-
-    bare.peer_challenge.proof = vxc_slice(NULL, 0);
-    assert_int_equal(vxc_message_encode(hello, out), 0);
-    assert_int_equal(vxc_message_encode(&bare, out), 0);
-    out->size -= 4; /* the length of the proof */
 }
 
 void hmac_2(const char *secret, bool dialed, const struct vxc_message *hello,
@@ -324,7 +313,6 @@ int answer(struct caller *c, uint16_t kind, struct vxc_message *m, struct person
 int enter(struct caller *c, int to, struct person *p)
 {
     struct vxc_message proof = caller_message(VXC_KIND_PEER_PROOF);
-    struct vxc_buffer transcript = {0};
     struct vxc_message m;
     uint8_t expected[32];
     int rv;
@@ -335,20 +323,18 @@ int enter(struct caller *c, int to, struct person *p)
     if (rv != 0) {
         return rv;
     }
-    assert_int_equal(m.peer_challenge.version, 1);
+    assert_int_equal(m.peer_challenge.version, PEER_VERSION);
     assert_int_equal(m.peer_challenge.node_id, to + 1);
-    transcribe(&p->hello, &m, &transcript);
     if (world.secret_file[0] != '\0') {
-        hmac(SECRET, "vxc peer: the one that was dialed", &transcript, expected);
+        hmac_2(SECRET, false, &p->hello, &m, vxc_slice(NULL, 0), "", expected);
         assert_true(vxc_slice_equal(m.peer_challenge.proof, vxc_slice(expected, 32)));
     } else {
         assert_int_equal(m.peer_challenge.proof.size, 0);
     }
     if (p->secret != NULL) {
-        hmac(p->secret, "vxc peer: the one that dialed", &transcript, expected);
+        hmac_2(p->secret, true, &p->hello, &m, vxc_slice(NULL, 0), "", expected);
         proof.peer_proof.proof = vxc_slice(expected, 32);
     }
-    vxc_buffer_free(&transcript);
     assert_true(caller_post(c, &proof, false) > 0);
     return answer(c, VXC_KIND_PEER_WELCOME, &m, p);
 }

@@ -72,12 +72,8 @@ struct person {
 struct person third_person(uint64_t target);
 /* Where its slices point to moves with it. */
 const struct vxc_message *hello_of(struct person *p);
-void hmac(const char *secret, const char *word, const struct vxc_buffer *transcript,
-          uint8_t proof[32]);
-/* Both hellos, the second without its proof. */
-void transcribe(const struct vxc_message *hello, const struct vxc_message *challenge,
-                struct vxc_buffer *out);
-/* What a node of version 2 proves. As the one that dialed it does so by a peer_proof behind which
+enum { PEER_VERSION = 8 };
+/* What a node proves. As the one that dialed it does so by a peer_proof behind which
  * `later` stands, as if a later release had more to say there. */
 void hmac_2(const char *secret, bool dialed, const struct vxc_message *hello,
             const struct vxc_message *challenge, struct vxc_slice founders, const char *later,

@@ -25,6 +25,7 @@ struct side {
 
 static struct side dialer;
 static struct side acceptor;
+static char close_reason[VXC_ERROR_TEXT_MAX];
 
 /* What was sent, and waits for the other side. */
 static struct said {
@@ -73,7 +74,7 @@ void __wrap_vxc_peer_send_error(struct vxc_conn *conn, uint32_t request_id, int 
 
 void __wrap_vxc_link_close(struct link *link, int code, const char *reason, bool flush)
 {
-    (void)reason;
+    (void)snprintf(close_reason, sizeof close_reason, "%s", reason);
     (void)flush;
     side_of(link)->ended = code;
 }
@@ -242,29 +243,45 @@ static void change(size_t at, uint8_t byte)
     said.payload.data[at] = byte;
 }
 
-static void version_1_is_not_spoken_on_an_encrypted_connection(void **state)
+/* The hello begins with the lowest and the highest version, and the challenge with the chosen one. */
+static void a_peer_before_protocol_8_is_refused_with_the_remedy_on_both_sides(void **state)
 {
     (void)state;
-    for (uint8_t binding = 0; binding < 2; binding++) {
-        begin(binding, binding);
+    for (uint8_t version = 1; version < 8; version++) {
+        begin(0, 0);
         vxc_link_send_hello(&dialer.link);
-        assert_int_equal(said.payload.data[0], binding == 0 ? 1 : 2);
         change(0, 1);
-        change(1, 1);
+        change(1, version);
         pass_on();
-        assert_int_equal(said.kind, binding == 0 ? VXC_KIND_PEER_CHALLENGE : VXC_KIND_ERROR_REPLY);
-        assert_int_equal(acceptor.ended, binding == 0 ? 0 : VXC_EVERSION);
+        assert_int_equal(acceptor.ended, VXC_EVERSION);
+        assert_non_null(strstr(close_reason, "stop all members"));
+        close_reason[0] = '\0';
+        __wrap_vxc_peer_send_error(NULL, 0, VXC_EVERSION, "the text of an earlier release");
+        pass_on();
+        assert_int_equal(dialer.ended, VXC_EVERSION);
+        assert_non_null(strstr(close_reason, "stop all members"));
         end();
 
-        begin(binding, binding);
+        begin(0, 0);
         vxc_link_send_hello(&dialer.link);
         pass_on();
-        change(0, 1);
+        change(0, version);
         pass_on();
-        assert_int_equal(dialer.ended, binding == 0 ? VXC_ESECRET : VXC_EVERSION);
-        assert_null(said.by); /* no proof */
+        assert_int_equal(dialer.ended, VXC_EVERSION);
         end();
     }
+}
+
+static void a_change_of_the_offered_versions_fails_the_proof(void **state)
+{
+    (void)state;
+    begin(0, 0);
+    vxc_link_send_hello(&dialer.link);
+    change(1, VXC_PEER_VERSION_MAX + 1);
+    pass_on();
+    pass_on();
+    assert_int_equal(dialer.ended, VXC_ESECRET);
+    end();
 }
 
 /* The steps of a change: nodes that are one step apart open connections in both directions. */
@@ -300,27 +317,6 @@ static void a_byte_order_mark_and_white_space_are_not_part_of_the_secret(void **
     end();
 }
 
-/* Earlier releases offer versions up to 3, and use the file as it is. */
-static void the_proof_for_an_older_protocol_version_uses_the_untrimmed_secret(void **state)
-{
-    static const char marked[] = "\xef\xbb\xbf" OLD " ";
-    uint8_t expected[VXC_PROOF_SIZE];
-    struct vxc_message m;
-
-    (void)state;
-    begin(0, 0);
-    know(&acceptor, VXC_SECRET_OWN, marked);
-    vxc_link_send_hello(&dialer.link);
-    change(1, 3);
-    pass_on();
-    assert_int_equal(vxc_message_decode(said.kind, vxc_buffer_slice(&said.payload), &m), 0);
-    assert_int_equal(vxc_transcript_compute_proof(&acceptor.link.transcript, VXC_PROVER_ACCEPTOR,
-                                                  vxc_slice_of_string(marked), expected),
-                     0);
-    assert_memory_equal(m.peer_challenge.proof.data, expected, sizeof expected);
-    end();
-}
-
 static void an_unauthenticated_refusal_raises_no_cluster_conflict(void **state)
 {
     struct vxc_message m = {.kind = VXC_KIND_ERROR_REPLY, .error_reply.code = VXC_EFOREIGN};
@@ -343,10 +339,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_handshake_succeeds_with_matching_channel_bindings),
         cmocka_unit_test(proofs_relayed_from_another_connection_are_rejected),
-        cmocka_unit_test(version_1_is_not_spoken_on_an_encrypted_connection),
+        cmocka_unit_test(a_peer_before_protocol_8_is_refused_with_the_remedy_on_both_sides),
+        cmocka_unit_test(a_change_of_the_offered_versions_fails_the_proof),
         cmocka_unit_test(nodes_one_step_apart_in_a_secret_rotation_can_connect),
         cmocka_unit_test(a_byte_order_mark_and_white_space_are_not_part_of_the_secret),
-        cmocka_unit_test(the_proof_for_an_older_protocol_version_uses_the_untrimmed_secret),
         cmocka_unit_test(an_unauthenticated_refusal_raises_no_cluster_conflict),
     };
 

@@ -43,11 +43,11 @@ static struct vxc_buffer hello(void)
     return payload_of(&m);
 }
 
-static struct vxc_buffer challenge(uint8_t version)
+static struct vxc_buffer challenge(void)
 {
     struct vxc_message m = {.kind = VXC_KIND_PEER_CHALLENGE};
 
-    m.peer_challenge.version = version;
+    m.peer_challenge.version = 2;
     m.peer_challenge.cluster_id = vxc_slice(ID, 16);
     m.peer_challenge.node_id = 2;
     m.peer_challenge.incarnation = 78;
@@ -68,13 +68,12 @@ static struct vxc_buffer proof_message(void)
 /* What both sides say in their handshake. */
 struct talk {
     struct vxc_buffer said[VXC_PROOF_MESSAGES];
-    uint8_t version;
     uint8_t binding; /* each byte of it */
 };
 
-static struct talk talk(uint8_t version)
+static struct talk talk(void)
 {
-    return (struct talk){{hello(), challenge(version), proof_message()}, version, 0};
+    return (struct talk){{hello(), challenge(), proof_message()}, 0};
 }
 
 static void end_talk(struct talk *t)
@@ -96,7 +95,6 @@ static void prove(const struct talk *t, int count, const char *secret,
     for (int i = 0; i < count; i++) {
         assert_int_equal(vxc_transcript_add(&transcript, kinds[i], vxc_buffer_slice(&t->said[i])),
                          0);
-        transcript.version = t->version; /* known behind the hello */
     }
     assert_int_equal(vxc_transcript_compute_proof(
                          &transcript, count == 2 ? VXC_PROVER_ACCEPTOR : VXC_PROVER_DIALER,
@@ -119,19 +117,15 @@ static void expect(const struct talk *t, int count, const char *hex)
 
 static void proofs_match_their_golden_values(void **state)
 {
-    struct talk one = talk(1);
-    struct talk two = talk(2);
+    struct talk t = talk();
     (void)state;
-    two.said[2].size -= 13; /* as release 5016105 sends it: with no field after the proof */
-    expect(&one, 2, "23ec652e316b4da3d8eb237ed4928fdf4123740078daec9178fc53d2720d81d9");
-    expect(&one, 3, "93c981cb66d93c9ed57752fc75aa552a4eed3a527047481cdc843f3810e1870e");
-    expect(&two, 2, "969bc466caaee49029e7b2cbb3a0eadd21d071263d649b437fe11c03ae00119d");
-    expect(&two, 3, "3ed4b00a4605f0cb557a4d91af97f5e6bcc8afbac62a803f9fdf4fa04135f1c7");
-    two.binding = 0xb1;
-    expect(&two, 2, "1c187e1ae4541ee64ae79076a9995468a0e1f990db28b4ce75511657660c1de1");
-    expect(&two, 3, "646d5d08a6d54aa47dba949735cfc176abbbe31d4233240971edfbb5b7c1e4a0");
-    end_talk(&one);
-    end_talk(&two);
+    t.said[2].size -= 13; /* the golden message has no field after the proof */
+    expect(&t, 2, "969bc466caaee49029e7b2cbb3a0eadd21d071263d649b437fe11c03ae00119d");
+    expect(&t, 3, "3ed4b00a4605f0cb557a4d91af97f5e6bcc8afbac62a803f9fdf4fa04135f1c7");
+    t.binding = 0xb1;
+    expect(&t, 2, "1c187e1ae4541ee64ae79076a9995468a0e1f990db28b4ce75511657660c1de1");
+    expect(&t, 3, "646d5d08a6d54aa47dba949735cfc176abbbe31d4233240971edfbb5b7c1e4a0");
+    end_talk(&t);
 }
 
 /* Is the proof in message `count` another one when this byte of this message is? */
@@ -148,9 +142,9 @@ static bool covers(struct talk *t, int count, int message, size_t at)
 }
 
 /* Their first bytes, the last ones before a proof, and fields that only a later release knows. */
-static void a_version_2_proof_covers_whole_messages(void **state)
+static void a_proof_covers_whole_messages(void **state)
 {
-    struct talk t = talk(2);
+    struct talk t = talk();
     const size_t before_proof = t.said[1].size - VXC_PROOF_SIZE - 4 - 1;
     (void)state;
     for (int i = 0; i < VXC_PROOF_MESSAGES; i++) {
@@ -170,11 +164,11 @@ static void a_version_2_proof_covers_whole_messages(void **state)
 }
 
 /* The end of one message cannot become the beginning of the next. */
-static void a_version_2_proof_covers_message_boundaries(void **state)
+static void a_proof_covers_message_boundaries(void **state)
 {
     uint8_t one[VXC_PROOF_SIZE];
     uint8_t other[VXC_PROOF_SIZE];
-    struct talk t = talk(2);
+    struct talk t = talk();
     const uint8_t first = t.said[1].data[0];
     (void)state;
     prove(&t, 2, SECRET, one);
@@ -184,19 +178,16 @@ static void a_version_2_proof_covers_message_boundaries(void **state)
     end_talk(&t);
 }
 
-static void a_proof_depends_on_secret_channel_binding_and_version(void **state)
+static void a_proof_depends_on_the_secret_and_the_channel_binding(void **state)
 {
-    uint8_t proofs[4][VXC_PROOF_SIZE];
-    struct talk t = talk(2);
+    uint8_t proofs[3][VXC_PROOF_SIZE];
+    struct talk t = talk();
     (void)state;
     prove(&t, 2, SECRET, proofs[0]);
     prove(&t, 2, "another secret of enough bytes", proofs[1]);
     t.binding = 1;
     prove(&t, 2, SECRET, proofs[2]);
-    t.binding = 0;
-    t.version = 1;
-    prove(&t, 2, SECRET, proofs[3]);
-    for (int i = 0; i < 4; i++) {
+    for (int i = 0; i < 3; i++) {
         for (int k = 0; k < i; k++) {
             assert_memory_not_equal(proofs[i], proofs[k], VXC_PROOF_SIZE);
         }
@@ -225,9 +216,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(proofs_match_their_golden_values),
-        cmocka_unit_test(a_version_2_proof_covers_whole_messages),
-        cmocka_unit_test(a_version_2_proof_covers_message_boundaries),
-        cmocka_unit_test(a_proof_depends_on_secret_channel_binding_and_version),
+        cmocka_unit_test(a_proof_covers_whole_messages),
+        cmocka_unit_test(a_proof_covers_message_boundaries),
+        cmocka_unit_test(a_proof_depends_on_the_secret_and_the_channel_binding),
         cmocka_unit_test(a_transcript_rejects_foreign_malformed_and_excess_messages),
     };
 

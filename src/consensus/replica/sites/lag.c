@@ -109,7 +109,6 @@ void vxc_replica_on_lag_result(struct vxc_replica *replica,
     if (result->term != lag->term || result->nonce != lag->nonce || result->asked_ms > now_ms) {
         return;
     }
-    /* A primary of release 0.4.0 or older sends UINT64_MAX if it has no remote standby. */
     replica->retention.members_index = vxc_min_u64(result->retain_index, result->commit_index);
     round_trip_ms = now_ms - result->asked_ms;
     round_trip_ms = round_trip_ms > result->held_ms ? round_trip_ms - result->held_ms : 1;

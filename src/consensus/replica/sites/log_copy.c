@@ -209,8 +209,6 @@ void vxc_replica_begin_log_copy(struct vxc_replica *replica,
     if (source->id == replica->options.node_id) {
         /* this node is chosen as the source only if it cannot write to its disk */
         a->failure = REASON_NO_SPACE;
-    } else if ((r->flags & VXC_POLLED_SENDS_LOG) == 0) {
-        a->failure = "that member runs an earlier release";
     } else if ((replica->failover.flags & VXC_FAILOVER_DRY_RUN) == 0) {
         vxc_logger_event(replica->options.logger, VXC_LOGGED_FAILOVER_COPIES_LOG,
                          "source=%" PRIu64 " after=%" PRIu64 " last_index=%" PRIu64, source->id,

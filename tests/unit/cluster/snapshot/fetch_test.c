@@ -1,4 +1,4 @@
-/* Fetching a snapshot over a link that loses and corrupts, from a streaming and a released peer. */
+/* Fetching a snapshot over a link that loses and corrupts. */
 #include "unit/storage/state_model.h"
 
 #include <fcntl.h>
@@ -44,7 +44,6 @@ struct fixture {
 };
 
 static atomic_bool disk_blocks;
-static bool streams; /* the peer does */
 
 __typeof__(vxc_disk_trickle_writeback) __real_vxc_disk_trickle_writeback,
     __wrap_vxc_disk_trickle_writeback;
@@ -188,8 +187,7 @@ static void give_name(struct fixture *f, uint64_t name)
     struct vxc_message m = {.kind = VXC_KIND_PEER_IMAGE};
 
     m.peer_image.image = name;
-    m.peer_image.file_bytes = streams ? 0 : f->size;
-    m.peer_image.state_bytes = streams ? f->info.raw_bytes : 0;
+    m.peer_image.state_bytes = f->info.raw_bytes;
     m.peer_image.index = f->info.applied_index;
     m.peer_image.index_term = f->info.applied_term;
     vxc_fetch_on_message(f->fetch, PEER, &m);
@@ -232,7 +230,6 @@ static void answer(struct fixture *f, const struct vxc_message *m)
     } else if (r->offset + r->size <= f->size) {
         give_bytes(f, r->image, r->offset, 0, f->bytes + r->offset, r->size);
     } else {
-        assert_true(streams);
         if (r->offset < f->size) {
             give_bytes(f, r->image, r->offset, 0, f->bytes + r->offset, f->size - r->offset);
         }
@@ -341,12 +338,12 @@ static void a_snapshot_is_fetched_with_a_limited_number_of_chunks_in_flight(void
     receive_pieces(&f, 3);
     vxc_fetch_progress(f.fetch, &done, &total);
     assert_in_range(done, 1, total - 1);
-    assert_int_equal(total, streams ? f.info.raw_bytes : f.size);
+    assert_int_equal(total, f.info.raw_bytes);
     (void)go_on(&f, 1000);
     check_ready(&f);
     assert_int_equal(f.most_under_way, VXC_PEER_SNAPSHOT_INFLIGHT);
     assert_in_range(f.reads - f.size / VXC_PEER_SNAPSHOT_READ_SIZE, 1,
-                    streams ? 1 + VXC_PEER_SNAPSHOT_INFLIGHT : 1);
+                    1 + VXC_PEER_SNAPSHOT_INFLIGHT);
     deinit(&f);
 }
 
@@ -650,7 +647,6 @@ static void raft_announcements_and_invalid_offers_do_not_start_a_download(void *
     begin(&f);
     m.peer_image.term = 4;
     m.peer_image.image = IMAGE;
-    m.peer_image.file_bytes = f.size;
     m.peer_image.index = f.info.applied_index;
     vxc_fetch_on_message(f.fetch, PEER, &m);
     assert_int_equal(vxc_fetch_state(f.fetch), VXC_FETCH_REQUESTING);
@@ -659,10 +655,10 @@ static void raft_announcements_and_invalid_offers_do_not_start_a_download(void *
     vxc_fetch_on_message(f.fetch, PEER, &m);
     assert_int_equal(vxc_fetch_state(f.fetch), VXC_FETCH_REQUESTING);
     m.peer_image.index++;
-    m.peer_image.file_bytes = 3; /* no image is so small */
     vxc_fetch_on_message(f.fetch, PEER, &m);
-    (void)take_sent(&f);
-    (void)go_on(&f, 1);
+    assert_int_equal(vxc_fetch_state(f.fetch), VXC_FETCH_RECEIVING);
+    give_bytes(&f, IMAGE, 0, 0, f.bytes, 3); /* no snapshot is so small */
+    give_bytes(&f, IMAGE, 3, 0, NULL, 0);
     await_state(&f, VXC_FETCH_REQUESTING); /* the header is incomplete */
     deinit(&f);
 }
@@ -802,7 +798,7 @@ static void a_chunk_that_arrives_slowly_is_not_requested_again(void **state)
     for (int i = 0; i < 3; i++) {
         pass_time(&f, VXC_PEER_SNAPSHOT_SILENCE_MS / 2);
     }
-    assert_int_equal(f.reads, streams ? VXC_PEER_SNAPSHOT_INFLIGHT : 3);
+    assert_int_equal(f.reads, VXC_PEER_SNAPSHOT_INFLIGHT);
     f.receiving = false;
     (void)go_on(&f, 1000);
     check_ready(&f);
@@ -906,9 +902,6 @@ int main(void)
         cmocka_unit_test(a_download_corrupted_by_a_power_failure_starts_over),
         cmocka_unit_test(an_unused_partial_download_is_deleted_after_the_idle_timeout),
     };
-    int failures = pthread_atfork(NULL, NULL, hang_in_child);
 
-    failures += cmocka_run_group_tests_name("released peer", tests, NULL, NULL);
-    streams = true;
-    return failures + cmocka_run_group_tests_name("streaming peer", tests, NULL, NULL);
+    return pthread_atfork(NULL, NULL, hang_in_child) + cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -36,7 +36,6 @@ struct world {
     int question_count[PEERS];
     struct parcel parcels[PEERS][QUEUE_MAX];
     int parcel_count[PEERS];
-    bool are_released; /* the peers cannot stream */
     bool full;         /* the connection takes no pieces */
     bool remote;       /* the peers are standbys in another site */
     bool low_on_space;
@@ -92,7 +91,7 @@ static int to_peer(void *data, uint64_t peer, const struct vxc_message *message)
         w->sent_bytes += message->peer_image_bytes.bytes.size;
     }
     if (message->kind == VXC_KIND_PEER_IMAGE) {
-        assert_int_equal(message->peer_image.file_bytes != 0, w->are_released);
+        assert_int_equal(message->peer_image.file_bytes, 0);
         w->named++;
     }
     p = &w->parcels[i][w->parcel_count[i]++];
@@ -116,10 +115,6 @@ static int to_supply(struct world *w, size_t i, const struct vxc_message *messag
 {
     assert_true(w->question_count[i] < QUEUE_MAX);
     w->questions[i][w->question_count[i]] = *message;
-    if (w->are_released && message->kind == VXC_KIND_PEER_IMAGE_WANT) {
-        w->questions[i][w->question_count[i]].peer_image_want =
-            (struct vxc_msg_peer_image_want){.index = message->peer_image_want.index};
-    }
     w->question_count[i]++;
     return 0;
 }
@@ -304,32 +299,29 @@ static void put_random(struct world *w, int count)
 }
 
 static void
-snapshots_are_streamed_under_load_and_staged_in_a_file_only_for_older_peers(void **state)
+snapshots_are_streamed_under_load_without_a_file(void **state)
 {
-    (void)state;
-    for (int are_released = 0; are_released < 2; are_released++) {
-        struct world w;
-        char path[230];
-        uint64_t index;
+    struct world w;
+    char path[230];
+    uint64_t index;
 
-        make_world(&w);
-        attach(&w);
-        w.are_released = are_released;
-        put_random(&w, 2500); /* more than twice the buffer */
-        index = applied(&w);
-        fetch(&w, 0, index);
-        fetch(&w, 1, 1);
-        turn_until(&w, 0, VXC_FETCH_RECEIVING);
-        put_much(&w, 50);
-        turn_until(&w, 0, VXC_FETCH_READY);
-        w.ahead_ms += VXC_SNAPSHOT_EXCLUSIVE_MS;
-        turn_until(&w, 1, VXC_FETCH_READY);
-        check_state(&w, 0, index);
-        check_state(&w, 1, index);
-        (void)snprintf(path, sizeof path, "%s/outgoing", w.place.data);
-        assert_int_equal(access(path, F_OK) == 0, are_released);
-        unmake_world(&w);
-    }
+    (void)state;
+    make_world(&w);
+    attach(&w);
+    put_random(&w, 2500); /* more than twice the buffer */
+    index = applied(&w);
+    fetch(&w, 0, index);
+    fetch(&w, 1, 1);
+    turn_until(&w, 0, VXC_FETCH_RECEIVING);
+    put_much(&w, 50);
+    turn_until(&w, 0, VXC_FETCH_READY);
+    w.ahead_ms += VXC_SNAPSHOT_EXCLUSIVE_MS;
+    turn_until(&w, 1, VXC_FETCH_READY);
+    check_state(&w, 0, index);
+    check_state(&w, 1, index);
+    (void)snprintf(path, sizeof path, "%s/outgoing", w.place.data);
+    assert_int_not_equal(access(path, F_OK), 0);
+    unmake_world(&w);
 }
 
 static void
@@ -501,29 +493,6 @@ static void a_request_without_a_state_or_beyond_the_applied_index_is_refused(voi
     fetch(&w, 0, applied(&w) + 1000);
     turn_until(&w, 0, VXC_FETCH_FAILED);
     assert_int_equal(vxc_fetch_error(w.fetch[0])->code, VXC_ENOTFOUND);
-    unmake_world(&w);
-}
-
-static void a_staged_snapshot_is_reused_as_long_as_it_is_new_enough(void **state)
-{
-    struct world w;
-    uint64_t first;
-
-    (void)state;
-    make_world(&w);
-    attach(&w);
-    w.are_released = true;
-    put_much(&w, 20);
-    fetch(&w, 0, 1);
-    turn_until(&w, 0, VXC_FETCH_READY);
-    first = vxc_fetch_metadata(w.fetch[0])->applied_index;
-    put_much(&w, 20);
-    fetch(&w, 0, first);
-    turn_until(&w, 0, VXC_FETCH_READY);
-    assert_int_equal(vxc_fetch_metadata(w.fetch[0])->applied_index, first);
-    fetch(&w, 0, applied(&w));
-    turn_until(&w, 0, VXC_FETCH_READY);
-    assert_true(vxc_fetch_metadata(w.fetch[0])->applied_index > first);
     unmake_world(&w);
 }
 
@@ -883,7 +852,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(
-            snapshots_are_streamed_under_load_and_staged_in_a_file_only_for_older_peers),
+            snapshots_are_streamed_under_load_without_a_file),
         cmocka_unit_test(
             a_restarted_receiver_resumes_its_snapshot_only_if_it_kept_the_partial_download),
         cmocka_unit_test(the_log_after_a_snapshot_is_retained_until_the_snapshot_is_idle),
@@ -891,7 +860,6 @@ int main(void)
         cmocka_unit_test(a_transfer_continues_after_connection_backpressure),
         cmocka_unit_test(a_discarded_snapshot_fails_the_fetch_and_a_retry_gets_a_new_one),
         cmocka_unit_test(a_request_without_a_state_or_beyond_the_applied_index_is_refused),
-        cmocka_unit_test(a_staged_snapshot_is_reused_as_long_as_it_is_new_enough),
         cmocka_unit_test(invalid_read_requests_do_not_disturb_a_transfer),
         cmocka_unit_test(low_disk_space_drops_a_cross_site_snapshot_with_retry_backoff),
         cmocka_unit_test(the_log_held_for_a_cross_site_snapshot_is_bounded_by_the_retention),
