@@ -252,21 +252,6 @@ uint32_t vxc_cluster_member_expected_voters(struct vxc_cluster *c, uint64_t id)
     return peer != NULL ? peer->identity.expect : 0;
 }
 
-uint8_t vxc_cluster_common_protocol_version(const struct vxc_cluster *c)
-{
-    /* c->members lags behind the replica, and is empty before the first turn. */
-    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
-    const uint32_t count = vxc_cluster_members(c, members);
-    uint8_t lowest = vxc_cluster_version_max(c);
-
-    for (uint32_t i = 0; i < count; i++) {
-        const uint8_t version = vxc_cluster_member_protocol_version(c, members[i].id);
-
-        lowest = version == 0 ? 1 : version < lowest ? version : lowest;
-    }
-    return lowest;
-}
-
 const struct vxc_error *vxc_cluster_own_refusal_error(const struct vxc_cluster *c)
 {
     return c->refused.code != 0 ? &c->refused : NULL;

@@ -52,7 +52,7 @@ bool vxc_cluster_record_sites(struct vxc_cluster *c, uint64_t now_ms)
     bool proposed = false;
 
     if (now_ms < c->sites_due_ms || !vxc_cluster_has_replica(c) ||
-        !vxc_replica_is_ready(c->replica) || vxc_fsm_format(c->fsm) < VXC_FORMAT_SITES) {
+        !vxc_replica_is_ready(c->replica)) {
         return false;
     }
     for (uint32_t i = 0; i < c->member_count; i++) {

@@ -40,6 +40,7 @@ enum {
     VXC_FORMAT_TRANSIENT = 7, /* objects can be destroyed automatically when empty */
     VXC_FORMAT_PROCESSES = 7, /* a session records the process that opened it */
     VXC_FORMAT_KEEP_TTL = 7,  /* a write can keep the expiry time of an entry */
+    VXC_FORMAT_INITIAL = 1, /* of an empty state, until its first entry migrates it */
     VXC_FORMAT_SERVED_MIN = 7, /* older formats are only replayed */
     VXC_FORMAT_LATEST = 7,
     VXC_FORMAT_LATEST_PEER_VERSION = 8, /* peer protocol of members with the latest format */

@@ -23,6 +23,12 @@ static inline uint8_t vxc_format_peer_version(unsigned format)
     return (uint8_t)(format + 1);
 }
 
+/* The inverse of vxc_format_peer_version(). */
+static inline unsigned vxc_format_of_peer_version(uint8_t version)
+{
+    return version - 1u;
+}
+
 /* The oldest release that reads this format; NULL if it is newer than this release. */
 static inline const char *vxc_format_oldest_release(unsigned format)
 {

@@ -266,7 +266,7 @@ static void apply_command(struct vxc_fsm *fsm, const struct vxc_command *command
     }
     if (vxc_op_is_query(command->op)) {
         vxc_result_fail(result, VXC_EINVAL, "a query cannot be applied as a command");
-    } else if (fsm->format < vxc_op_info(command->op)->format) {
+    } else if (!vxc_fsm_has_operation(fsm, command->op)) {
         vxc_result_fail(result, VXC_EUNSUPPORTED, vxc_op_format_too_old_text(command->op));
     } else if (fsm->namespaces_removed != 0 && adds_to_removed_namespace(fsm, command)) {
         vxc_result_fail(result, VXC_ENOTFOUND,
@@ -648,6 +648,11 @@ void vxc_fsm_flush(struct vxc_fsm *fsm, struct vxc_store_meta *meta)
 }
 
 /* ---- inspection ---- */
+
+bool vxc_fsm_has_operation(const struct vxc_fsm *fsm, uint16_t op)
+{
+    return fsm->format >= vxc_op_info(op)->format;
+}
 
 unsigned vxc_fsm_format(const struct vxc_fsm *fsm)
 {

@@ -148,6 +148,8 @@ void vxc_fsm_prefetch_memory(struct vxc_fsm *fsm, const struct vxc_command *comm
 void vxc_fsm_flush(struct vxc_fsm *fsm, struct vxc_store_meta *meta);
 
 unsigned vxc_fsm_format(const struct vxc_fsm *fsm);
+/* Whether the state's format has this operation. If not, applying it fails without effect. */
+bool vxc_fsm_has_operation(const struct vxc_fsm *fsm, uint16_t op);
 uint64_t vxc_fsm_applied_index(const struct vxc_fsm *fsm);
 /* cluster time, held back while due deadlines (from format 6, only lock waits) are unprocessed */
 uint64_t vxc_fsm_time_ms(const struct vxc_fsm *fsm);

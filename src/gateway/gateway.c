@@ -4,7 +4,6 @@
 #include "base/memory.h"
 #include "base/minmax.h"
 #include "base/planted.h"
-#include "fsm/format.h"
 #include "fsm/tenants/user.h"
 #include "gateway/internal.h"
 
@@ -135,77 +134,16 @@ uint64_t vxc_caller_session(const struct vxc_caller *caller)
 
 /* ---- writes ---- */
 
-/* First peer protocol version that supports users. */
-enum { USERS_VERSION = 2 };
-
 bool vxc_gateway_namespace_name(const struct vxc_gateway *g, uint64_t id, struct vxc_slice *name)
 {
     *name = vxc_slice(NULL, 0);
     return vxc_gateway_has_state(g) ? vxc_fsm_namespace_name(g->options.fsm, id, name) : id == 0;
 }
 
-enum { UPGRADE_RETRY_MS = 5000 };
-
-static bool members_support_peer_version(const struct vxc_gateway *g, uint8_t version)
-{
-    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
-
-    return vxc_replica_members(g->options.replica, members) <= 1 ||
-           (g->options.members_support_version != NULL &&
-            g->options.members_support_version(g->options.data, version));
-}
-
-/* A member exits on an operation that it cannot apply, so all must support users before the first
- * is added. Existing users or a migrated state prove that, even for a member that is down. */
-static bool members_support_users(const struct vxc_gateway *g)
-{
-    return vxc_fsm_format(g->options.fsm) > VXC_FORMAT_LISTS || vxc_fsm_has_users(g->options.fsm) ||
-           members_support_peer_version(g, USERS_VERSION);
-}
-
-void vxc_gateway_upgrade_format(struct vxc_gateway *g)
-{
-    const unsigned current = vxc_fsm_format(g->options.fsm);
-    unsigned target = g->options.held_format != 0 ? g->options.held_format : VXC_FORMAT_LATEST;
-
-    while (target > current && !members_support_peer_version(g, vxc_format_peer_version(target))) {
-        target--;
-    }
-    if (target <= current || vxc_gateway_now_ms(g) < g->upgrade_due_ms) {
-        return;
-    }
-    const struct vxc_command upgrade = {.op = VXC_OP_UPGRADE, .a = target};
-
-    /* A proposal can still fail for lack of disk space. Repeating it is harmless. */
-    (void)vxc_replica_propose(g->options.replica, &upgrade, NULL);
-    g->upgrade_due_ms = vxc_gateway_now_ms(g) + UPGRADE_RETRY_MS;
-}
-
-/* Returns why the members cannot apply this user change yet, or NULL. */
-static const char *why_user_change_is_unsupported(const struct vxc_gateway *g,
-                                                  const struct vxc_message *m,
-                                                  const struct vxc_command *c)
-{
-    if (!members_support_users(g)) {
-        return "cannot change users: some members are not known to run a release that supports "
-               "users; start or upgrade them first";
-    }
-    if (vxc_identity_change_widens_access(g, m)) {
-        return "until all members are upgraded and none holds a --state-format below 3, this would "
-               "restore the implicit write access of client.vxc.internal; revoke the grants of its "
-               "user with vxc user set instead";
-    }
-    return vxc_fsm_format(g->options.fsm) < VXC_FORMAT_ACCESS && c->op == VXC_OP_USER_SET &&
-                   vxc_user_set_needs_format_3(c)
-               ? VXC_TEXT_NEEDS_FORMAT_3
-               : NULL;
-}
-
 static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
                      const struct vxc_message *m)
 {
     struct vxc_gateway *g = caller->gateway;
-    const unsigned format = vxc_fsm_format(g->options.fsm);
     struct vxc_command command;
     const char *text = NULL;
     struct vxc_pending_request *r = vxc_pending_add(caller, frame);
@@ -216,19 +154,11 @@ static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
     }
     rv = vxc_audit_request(r, m);
     rv = rv != 0 ? rv : vxc_route_to_command(m, &g->scratch, &command, &text);
-    if (rv == 0 && format < VXC_FORMAT_LATEST) {
-        text = vxc_route_state_format_error(m, format);
-        rv = text != NULL ? VXC_EUNSUPPORTED : 0;
-    }
     if (rv == 0 && m->kind == VXC_KIND_TRANSACTION) {
         struct vxc_buffer kinds = {0};
         rv = vxc_route_transaction_kinds(m, &kinds);
         rv = rv != 0 ? rv : vxc_pending_save_payload(r, vxc_buffer_slice(&kinds));
         vxc_buffer_free(&kinds);
-    }
-    if (rv == 0 && vxc_is_user_change(m->kind)) {
-        text = why_user_change_is_unsupported(g, m, &command);
-        rv = text != NULL ? VXC_EUNSUPPORTED : 0;
     }
     if (rv == 0 && m->kind == VXC_KIND_LIMIT_SET && g->options.client_name != NULL) {
         /* The generic client certificate counts as an existing user. */
@@ -268,8 +198,7 @@ static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
     command.sequence = frame->sequence;
     command.floor = frame->floor;
     command.is_ordered = vxc_write_order_is_enforced(caller, frame->sequence);
-    if ((caller->features & VXC_FEATURE_TRANSIENT) != 0 && format >= VXC_FORMAT_TRANSIENT &&
-        vxc_route_may_create_object(m, &command)) {
+    if ((caller->features & VXC_FEATURE_TRANSIENT) != 0 && vxc_route_may_create_object(m, &command)) {
         command.flags |= VXC_COMMAND_TRANSIENT;
     }
     if (m->kind == VXC_KIND_LOCK_ACQUIRE) {
@@ -634,8 +563,6 @@ void vxc_gateway_on_role(void *data)
         g->leading = true;
         vxc_leases_restart(g);
         vxc_membership_finish_removals(g);
-        g->upgrade_due_ms = 0;
-        vxc_gateway_upgrade_format(g);
     }
     vxc_membership_on_role(g);
 }

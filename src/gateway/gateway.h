@@ -90,12 +90,6 @@ struct vxc_gateway_options {
     bool refuses_anonymous;    /* otherwise clients without credentials have all permissions */
     bool require_auth;         /* `client_name` has no implicit write access */
     const char *peers_refusal; /* why members cannot be added; NULL = they can */
-    /* Whether all members support this peer protocol version. NULL = true only for a single
-     * node. */
-    bool (*members_support_version)(void *data, uint8_t version);
-    unsigned held_format; /* highest state format to propose; 0 = the latest */
-    /* A member's peer protocol version; 0 = unknown. May be NULL. */
-    uint8_t (*version_of)(void *data, uint64_t node_id);
     /* The site that a member reports, which may not be recorded yet. NULL = use the recorded
      * one. */
     const char *(*site_of)(void *data, uint64_t node_id);

@@ -37,10 +37,10 @@ enum {
     VXC_FEATURE_CLUSTER_ID = 128,    /* the hello reply is repeated once the cluster has an id */
     VXC_FEATURE_SESSION = 256,       /* a session request follows, so the primary must be ready */
     VXC_FEATURE_RESUME = 512,        /* a session resume follows */
-    VXC_FEATURE_SHARED_LOCKS = 1024, /* requires VXC_FORMAT_SHARED_LOCKS */
+    VXC_FEATURE_SHARED_LOCKS = 1024, /* locks can share a session with registrations and writes */
     VXC_FEATURE_CLOSING = 2048,      /* a deliberate close is announced */
-    VXC_FEATURE_ORDER = 4096,        /* requires VXC_FORMAT_ORDER */
-    VXC_FEATURE_TRANSIENT = 8192,    /* requires VXC_FORMAT_TRANSIENT */
+    VXC_FEATURE_ORDER = 4096,        /* the writes of a session take effect in order */
+    VXC_FEATURE_TRANSIENT = 8192,    /* objects that a write creates are destroyed once empty */
     VXC_FEATURES = VXC_FEATURE_TRANSIENT | VXC_FEATURE_ORDER | VXC_FEATURE_CLOSING |
                    VXC_FEATURE_SHARED_LOCKS | VXC_FEATURE_RESUME | VXC_FEATURE_RENEWALS |
                    VXC_FEATURE_CLUSTER_ID | VXC_FEATURE_SESSION | VXC_FEATURE_DELTAS |
@@ -256,7 +256,6 @@ struct vxc_caller {
     struct vxc_outbound_queue outbound;
     LIST_ENTRY(vxc_caller) subscribers_link; /* valid while outbound.subscriber != NULL */
     uint64_t features;                       /* negotiated by hello */
-    uint64_t withheld_features; /* requested features that the state format does not allow yet */
     uint64_t epoch;             /* sent in the last hello reply; 0 = no hello */
     uint32_t max_staleness_ms;  /* limit for stale reads; 0 = none */
     LIST_ENTRY(vxc_caller) topology_link; /* valid while follows_members */
@@ -365,7 +364,6 @@ struct vxc_gateway {
         LIST_HEAD(, vxc_caller) callers;
         uint32_t checksum;      /* checksum of the member list last sent */
         bool owes_cluster_id;   /* some client may not have been sent the cluster id yet */
-        uint64_t owed_features; /* requested features that some client has not been granted yet */
         uint64_t due_ms;
     } topology;
     struct {
@@ -373,7 +371,6 @@ struct vxc_gateway {
         uint64_t due_ms;
         uint64_t round; /* ReadIndex round that the lease renewals await; 0 = none */
     } renewals;
-    uint64_t upgrade_due_ms; /* earliest retry of a state format upgrade */
     struct vxc_buffer scratch;
     struct vxc_gateway_stats stats;
     struct vxc_write_fairness fairness;
@@ -476,8 +473,6 @@ uint64_t vxc_gateway_applied_index(const struct vxc_gateway *gateway);
 /* `name` is valid until the next state query. Returns false for an unknown id. */
 bool vxc_gateway_namespace_name(const struct vxc_gateway *gateway, uint64_t id,
                                 struct vxc_slice *name);
-/* Proposes the latest state format that all members support and their --state-format allows. */
-void vxc_gateway_upgrade_format(struct vxc_gateway *gateway);
 /* 0 if this caller's node_start may be proposed now; otherwise a code and its static text. */
 int vxc_node_start_admit(struct vxc_caller *caller, const char **text);
 /* Returns the caller's namespace id, and looks it up again if it is VXC_NAMESPACE_NONE. */
@@ -504,10 +499,6 @@ struct vxc_slice vxc_identity_token_user(struct vxc_slice token);
 bool vxc_identity_depends_on(const struct vxc_caller *caller, struct vxc_slice name);
 /* Returns a static reason if the state now gives the caller another identity, otherwise NULL. */
 const char *vxc_identity_change_reason(const struct vxc_caller *caller);
-/* True if this user_set or user_remove would restore the generic client certificate's implicit
- * write access, which is possible only before state format 3. */
-bool vxc_identity_change_widens_access(const struct vxc_gateway *gateway,
-                                       const struct vxc_message *message);
 /* Called on close. Keeps the user name for auditing requests that are still in flight. */
 void vxc_identity_disconnect(struct vxc_caller *caller);
 void vxc_identity_free(struct vxc_caller *caller);
@@ -535,9 +526,6 @@ void vxc_user_change_on_result(const struct vxc_pending_request *request);
  * wait in rounds.callers. `hello` is its request if that is a hello, else NULL. */
 bool vxc_user_change_blocks_caller(const struct vxc_caller *caller,
                                    const struct vxc_message *hello);
-/* True if a user change must wait for earlier ones, which vxc_identity_change_widens_access()
- * cannot see until they are applied. */
-bool vxc_user_change_must_wait(const struct vxc_gateway *gateway);
 /* Begins closing connections whose user or certificate has changed. Must run between an apply and
  * any response. */
 void vxc_user_changes_enforce(struct vxc_gateway *gateway);
@@ -711,8 +699,6 @@ uint64_t vxc_backlog_turn(struct vxc_gateway *gateway);
  * other messages, or with VXC_EINVAL or VXC_ETOOBIG and *text. */
 int vxc_route_to_command(const struct vxc_message *message, struct vxc_buffer *scratch,
                          struct vxc_command *command, const char **text);
-/* The error if the request, or an operation in it, needs a later state format; else NULL. */
-const char *vxc_route_state_format_error(const struct vxc_message *message, unsigned format);
 /* True if `command`, made from this request, can create a map, set or multimap implicitly. */
 bool vxc_route_may_create_object(const struct vxc_message *message,
                                  const struct vxc_command *command);
@@ -736,9 +722,7 @@ void vxc_legacy_read(struct vxc_caller *caller, uint32_t request_id,
 
 void vxc_session_begin(struct vxc_pending_request *request, const struct vxc_message *message);
 bool vxc_gateway_has_cluster_id(const struct vxc_gateway *gateway);
-/* The features that the state format allows. */
-uint64_t vxc_gateway_features(const struct vxc_gateway *gateway);
-/* Repeats the hello reply as an event if the cluster has since gained its id or a feature. */
+/* Repeats the hello reply as an event if the cluster has since gained its id. */
 void vxc_session_resend_hello_reply(struct vxc_caller *caller);
 /* Answers a resume whose round is confirmed. */
 void vxc_session_finish_resume(struct vxc_pending_request *request);

@@ -74,20 +74,6 @@ bool vxc_node_refuses_anonymous(const struct vxc_node *n)
             !vxc_config_is_plaintext(&n->options));
 }
 
-static uint8_t member_protocol_version(void *data, uint64_t node_id)
-{
-    const struct vxc_node *n = data;
-
-    return n->cluster != NULL ? vxc_cluster_member_protocol_version(n->cluster, node_id) : 0;
-}
-
-static bool members_support_version(void *data, uint8_t version)
-{
-    const struct vxc_node *n = data;
-
-    return n->cluster != NULL && vxc_cluster_common_protocol_version(n->cluster) >= version;
-}
-
 static bool certificate_of(void *data, struct vxc_conn *conn,
                            struct vxc_client_certificate *certificate)
 {
@@ -128,9 +114,6 @@ int vxc_node_create_gateway(struct vxc_node *n, struct vxc_error *err)
         .address_of = vxc_node_address_of,
         .on_peer = n->options.peers_refusal == NULL ? on_peer_connection : NULL,
         .peers_refusal = n->options.peers_refusal,
-        .members_support_version = members_support_version,
-        .held_format = vxc_node_state_format_limit(n),
-        .version_of = member_protocol_version,
         .site_of = vxc_node_site_of,
         .certificate_of = certificate_of,
         .admin_name = n->options.admin_name,
@@ -250,12 +233,12 @@ int vxc_node_start_replica(struct vxc_node *n, struct vxc_error *err)
         .heartbeat_ms = (uint32_t)n->options.heartbeat_ms,
         .apply_each = n->options.apply_each,
         .sites = true,
-        .may_roll_back = vxc_node_state_format_limit(n) != 0,
         .quota_bytes = n->options.state_quota_mib * VXC_MIB,
         .retention_bytes = n->options.log_retention_mib * VXC_MIB,
         .has_backups = n->backups != NULL,
         .data = n,
         .get_member_options = get_member_site_and_expect,
+        .member_format = vxc_node_member_format,
         .on_result = on_result,
         .on_event = on_event,
         .on_role = on_role_changed,

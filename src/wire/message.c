@@ -240,20 +240,3 @@ int vxc_message_frame_sequenced(const struct vxc_message *message, uint8_t flags
 
     return append_payload_and_finish_frame(message, offset, out);
 }
-
-bool vxc_transaction_has_lock_condition(const struct vxc_msg_transaction *transaction)
-{
-    struct vxc_list compares = transaction->compares;
-    struct vxc_slice payload;
-    uint16_t kind;
-
-    while (vxc_list_next_message(&compares, &kind, &payload)) {
-        struct vxc_message m;
-
-        if (vxc_message_decode(VXC_KIND_COMPARE, payload, &m) == 0 &&
-            m.compare.target == VXC_KIND_LOCK_GET) {
-            return true;
-        }
-    }
-    return false;
-}

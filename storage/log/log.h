@@ -182,9 +182,9 @@ int vxc_log_reset(struct vxc_log *log, const struct vxc_log_base *base, struct v
  * append it later: the preparation may find no space, which would leave the entry stuck. */
 bool vxc_log_must_wait_for_segment(struct vxc_log *log, size_t size);
 
-/* Starts replacing small segments with two of `size` bytes, or of the full size if that is less.
- * Never blocks. */
-void vxc_log_grow_segments(struct vxc_log *log, uint64_t size);
+/* Starts replacing small segments with two of VXC_LOG_SEGMENT_SIZE_MIN, or of the full size if that
+ * is less. Never blocks. */
+void vxc_log_grow_segments(struct vxc_log *log);
 /* Whether new segments still have the initial size. */
 bool vxc_log_has_initial_segment_size(const struct vxc_log *log);
 

@@ -90,9 +90,9 @@ bool log_growth_may_retry(const struct vxc_log *log)
     return log->growth_retry_us == 0 || vxc_clock_now_us() >= log->growth_retry_us;
 }
 
-void vxc_log_grow_segments(struct vxc_log *log, uint64_t size)
+void vxc_log_grow_segments(struct vxc_log *log)
 {
-    raise_size_up_to_max(log, &log->required_size, size);
+    raise_size_up_to_max(log, &log->required_size, VXC_LOG_SEGMENT_SIZE_MIN);
     raise_size_up_to_max(log, &log->segment_size, log->required_size);
     if (log->recycled_size_min < log->required_size) {
         log_segment_maintain(log);

@@ -178,7 +178,6 @@ static void disconnect(struct client *client, int code, const char *why)
     vxc_router_on_disconnect(&client->router, client_now_ms(client),
                              vxc_core_is_leaving_node(client->core) ? VXC_ENOTPRIMARY : code,
                              vxc_core_primary_address(client->core));
-    ordering_on_disconnect(client);
     if (client->pipeline != NULL) {
         pipeline_on_disconnect(client->pipeline);
     }

@@ -267,13 +267,12 @@ static void on_received(void *data, const struct received_event *e)
     };
 }
 
-/* From format 7 on, a due value can expire even in an entry that holds expiry: by a write to its
+/* A due value can expire even in an entry that holds expiry: by a write to its
  * key, by an EXPIRE command, or because its map is not watched. It gets the entry's last position,
  * so that a read within the entry may still see it. */
 static void expire_if_overdue(struct history *h, const struct vxc_command *target)
 {
-    if (vxc_fsm_format(h->fsm) >= VXC_FORMAT_MARKS &&
-        versions_expire_if_overdue(h->versions, h->applied, h->command_count, target)) {
+    if (versions_expire_if_overdue(h->versions, h->applied, h->command_count, target)) {
         model_expire_overdue(h->model, target);
     }
 }
@@ -317,8 +316,7 @@ struct vxc_slice history_node_info(struct history *h, uint64_t session)
     struct vxc_session_view view;
     struct vxc_result result = {0};
 
-    if (vxc_fsm_format(h->fsm) >= VXC_FORMAT_SHARED_LOCKS &&
-        vxc_fsm_session(h->fsm, session, &view) == 0 && view.node_id.size > 0) {
+    if (vxc_fsm_session(h->fsm, session, &view) == 0 && view.node_id.size > 0) {
         query.namespace_id = view.node_namespace;
         query.key = view.node_id;
         vxc_fsm_query(h->fsm, &query, &result);
@@ -386,8 +384,7 @@ static void check_removal(struct history *h, const struct vxc_command *c)
     vxc_fsm_stats(h->fsm, &stats);
     h->owned = stats.registrations + stats.watches + stats.locks_held + stats.nodes;
     h->world->counts.reclaims += h->last->history == h && c->op == VXC_OP_RECLAIM;
-    if (c->op != VXC_OP_RECLAIM && vxc_fsm_format(h->fsm) >= VXC_FORMAT_MARKS &&
-        before > h->owned + history_removal_items(h->world) + 1) {
+    if (c->op != VXC_OP_RECLAIM && before > h->owned + history_removal_items(h->world) + 1) {
         sim_violation(h->world, "removal: %s at entry %" PRIu64 " removes %" PRIu64 " items",
                       vxc_op_name(c->op), h->applied, before - h->owned);
     }
@@ -401,7 +398,13 @@ static void on_result(void *data, uint32_t position, const struct vxc_result *re
     vxc_check(position < h->command_count);
     trace_result(h, position, result);
     check_removal(h, c);
-    h->world->counts.upgrades += h->last->history == h && c->op == VXC_OP_UPGRADE && result->found;
+    if (vxc_fsm_format(h->fsm) < VXC_FORMAT_SERVED_MIN && c->op != VXC_OP_BOOTSTRAP &&
+        c->op != VXC_OP_UPGRADE) {
+        sim_violation(h->world, "format: %s at entry %" PRIu64 " is served in state format %u",
+                      vxc_op_name(c->op), h->applied, vxc_fsm_format(h->fsm));
+    }
+    h->world->counts.upgrades +=
+        h->last->history == h && c->op == VXC_OP_UPGRADE && position == 0 && result->found;
     if (h->world->access != NULL) {
         access_on_result(h->world, h->applied, c, result);
         return;
@@ -478,13 +481,13 @@ static uint64_t follow_overdue_values(struct history *h)
     return visible;
 }
 
-/* Every expired value has either been removed as such, with its event, or is in the backlog. From
- * format 7 on, the backlog also counts the values that are due but still visible. */
+/* Every expired value has either been removed as such, with its event, or is in the backlog. The
+ * backlog also counts the values that are due but still visible. */
 static void check_expiries(struct history *h)
 {
     const uint64_t overdue = follow_overdue_values(h);
     const uint64_t expected =
-        versions_expiries(h->versions) + (vxc_fsm_format(h->fsm) >= VXC_FORMAT_MARKS ? overdue : 0);
+        versions_expiries(h->versions) + overdue;
     struct vxc_fsm_stats stats;
     uint64_t backlog;
 

@@ -63,8 +63,7 @@ const struct event_seen *history_events(const struct history *history, uint64_t 
 bool history_has_session(struct history *history, uint64_t session);
 /* The session holds a lock and has no registrations. */
 bool history_is_spared(struct history *history, uint64_t session);
-/* The info of the session's node, until the next entry; empty if it has none, or in a state format
- * in which nodes are not marked. */
+/* The info of the session's node, until the next entry; empty if it has none. */
 struct vxc_slice history_node_info(struct history *history, uint64_t session);
 /* The token with which the session holds this lock; 0 if it does not. */
 uint64_t history_lock_token(struct history *history, uint64_t session, const char *name);

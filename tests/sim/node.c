@@ -1,5 +1,4 @@
 #include "node.h"
-#include "fsm/format.h"
 #include "fsm/prefetch.h"
 
 #include "access/access.h"
@@ -577,20 +576,22 @@ static const char *address_of(void *data, uint64_t id)
     return id >= 1 && id <= SIM_NODES_MAX ? node->world->nodes[id].address : "";
 }
 
-/* The state is migrated 0 to 15 s into a run, so that every run has both formats. The access
- * workload needs the latest format for most of its time, and the sites workload for all of it. */
 static void options_of(void *data, uint64_t id, const char **site, uint32_t *expect)
 {
     (void)id, (void)site;
     *expect = discovery_expect(((const struct node *)data)->world);
 }
 
-static bool members_speak(void *data, uint8_t version)
+/* A cluster of the data workload usually begins in an old format, as if an earlier release had
+ * founded it, and may migrate only after up to 3 s. Until then it must serve nothing. */
+static unsigned member_format(void *data, uint64_t id)
 {
     const struct world *world = ((const struct node *)data)->world;
 
-    return version <= vxc_format_peer_version(VXC_FORMAT_LISTS) || world->sites != NULL ||
-           world->now_ns >= world->seed % (world->access != NULL ? 5 : 16) * SIM_S;
+    (void)id;
+    return world->options.workload == SIM_WORKLOAD_DATA && world->now_ns < world->seed % 4 * SIM_S
+               ? VXC_FORMAT_INITIAL + (unsigned)(world->seed / 4 % (VXC_FORMAT_SERVED_MIN - 1))
+               : VXC_FORMAT_LATEST;
 }
 
 __typeof__(vxc_replica_next_entry_expiry_flags) __real_vxc_replica_next_entry_expiry_flags,
@@ -600,8 +601,7 @@ __typeof__(vxc_replica_next_entry_expiry_flags) __real_vxc_replica_next_entry_ex
 uint8_t __wrap_vxc_replica_next_entry_expiry_flags(const struct vxc_replica *replica)
 {
     if (sim_world->options.workload == SIM_WORKLOAD_DATA && sim_world->seed % 7 == 3 &&
-        vxc_fsm_format(replica->options.fsm) >= VXC_FORMAT_EXPIRY &&
-        replica->entries_total % 3 == 0) {
+        replica->ready && replica->entries_total % 3 == 0) {
         return VXC_ENTRY_DEFERS_EXPIRY | VXC_ENTRY_HOLDS_EXPIRY;
     }
     return __real_vxc_replica_next_entry_expiry_flags(replica);
@@ -660,7 +660,6 @@ static int start_replica(struct node *node, struct vxc_error *err)
         .data = node,
         .status = give_status,
         .address_of = address_of,
-        .members_support_version = members_speak,
         .site_of = node->world->sites != NULL ? sites_claimed : NULL,
     };
     struct vxc_configuration initial;
@@ -690,6 +689,7 @@ static int start_replica(struct node *node, struct vxc_error *err)
         .sites = true,
         .data = node,
         .get_member_options = options_of,
+        .member_format = member_format,
         .on_result = on_result,
         .on_event = on_event,
         .on_role = on_role,

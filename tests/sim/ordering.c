@@ -17,11 +17,7 @@ struct ordered_write {
     bool is_acquire;
     bool is_answered;
     bool is_executed; /* with any result */
-
-    /* for the exception */
-    bool is_at_gateway;         /* its latest attempt has reached a gateway, but not the log */
-    bool was_passed_at_gateway; /* a later write took effect meanwhile, below VXC_FORMAT_ORDER */
-    bool was_interrupted;       /* the connection ended before it was answered */
+    bool is_at_gateway; /* its latest attempt has reached a gateway, but not the log */
 };
 
 /* The latest submission that has taken effect in one branch of the log. */
@@ -180,16 +176,6 @@ void ordering_on_frame(struct client *client, const struct vxc_frame *frame)
     }
 }
 
-void ordering_on_disconnect(struct client *client)
-{
-    struct ordered_session *session = client->ordered_session;
-
-    for (size_t i = session != NULL ? session->answered : 0; session != NULL && i < session->count;
-         i++) {
-        session->writes[i].was_interrupted |= !session->writes[i].is_answered;
-    }
-}
-
 /* ---- the log ---- */
 
 /* A history executes each command of its branch once. Without histories the log has one branch,
@@ -233,20 +219,14 @@ static void take_effect(struct ordered_session *session, size_t at, const struct
     struct branch *branch = branch_of(session, fsm);
 
     if (at >= branch->writes) {
-        for (size_t i = branch->writes; i < at && fsm->format < VXC_FORMAT_ORDER; i++) {
-            session->writes[i].was_passed_at_gateway |= session->writes[i].is_at_gateway;
-        }
         branch->writes = at + 1;
         branch->index = fsm->index;
-    } else if (write->was_passed_at_gateway && write->was_interrupted) {
-        sim_world->counts.excused_reorderings++;
     } else {
         sim_violation(sim_world,
                       "order: write %zu of client %u (session %" PRIu64 ", sequence %" PRIu64
-                      ") takes effect at %" PRIu64 ", after write %zu at %" PRIu64
-                      ", in state format %u",
+                      ") takes effect at %" PRIu64 ", after write %zu at %" PRIu64,
                       at + 1, session->client, session->id, write->sequence, fsm->index,
-                      branch->writes, branch->index, (unsigned)fsm->format);
+                      branch->writes, branch->index);
     }
 }
 

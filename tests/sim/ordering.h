@@ -5,10 +5,7 @@
  *     or whose outcome is unknown. A write takes effect when a state machine executes its committed
  *     command successfully; a replay or a refusal does not count.
  *   - A read succeeds only after every earlier write has succeeded or failed, and observes those
- *     that succeeded unless it is a stale read. A queued acquire has taken effect.
- *
- * There is one exception. Below VXC_FORMAT_ORDER, a write may be overtaken if the gateway refused
- * it and the client lost its connection before the write completed. */
+ *     that succeeded unless it is a stale read. A queued acquire has taken effect. */
 #ifndef VXC_TESTS_SIM_ORDERING_H
 #define VXC_TESTS_SIM_ORDERING_H
 
@@ -33,6 +30,5 @@ void ordering_on_reply(struct client *client, const struct submission *submissio
 
 /* A gateway receives this frame of the client. */
 void ordering_on_frame(struct client *client, const struct vxc_frame *frame);
-void ordering_on_disconnect(struct client *client);
 
 #endif

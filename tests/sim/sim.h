@@ -175,7 +175,6 @@ struct sim_counts {
     X(admission_refusals, "admission_refusals")                                                    \
     X(full_disk_refusals, "full_disk_refusals")                                                    \
     X(pipelined_reconnects, "pipelined_reconnects")                                                \
-    X(excused_reorderings, "excused_reorderings")                                                  \
     X(recoveries, "recoveries")
 #define SIM_ACCESS_COUNTS(X)                                                                       \
     X(user_changes, "user_changes")                                                                \

@@ -340,7 +340,7 @@ struct vxc_replica {
 
     /* progress of this node's term as primary */
     uint64_t noop_index;      /* the term's first entry; 0 = not written yet */
-    uint64_t bootstrap_index; /* entry of the BOOTSTRAP command; 0 = not proposed */
+    uint64_t setup_index; /* the last entry with BOOTSTRAP or UPGRADE; 0 = none */
     bool ready;               /* see vxc_replica_is_ready() */
 
     /* ---- applying entries ---- */
@@ -552,9 +552,11 @@ void vxc_replica_compare_digests(struct vxc_replica *replica);
 
 /* Acts on a change of the engine's role, term or leader, and notifies the owner. */
 void vxc_replica_update_role(struct vxc_replica *replica);
-/* Takes a new primary's next step toward readiness: the no-op, bootstrapping the state, or expiring
- * overdue deadlines. */
+/* Takes a new primary's next step toward readiness: the no-op, bootstrapping or migrating the
+ * state, or expiring overdue deadlines. */
 void vxc_replica_try_become_ready(struct vxc_replica *replica);
+/* On a ready primary: migrates the state once all members support a later format. */
+void vxc_replica_migrate_if_supported(struct vxc_replica *replica);
 /* Closes and submits what was proposed since the last turn. */
 void vxc_replica_submit_proposed(struct vxc_replica *replica);
 /* Submits an empty entry, unless other entries are open or in flight. */

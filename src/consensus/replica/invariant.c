@@ -129,6 +129,7 @@ static void check_primary(const struct vxc_replica *replica)
         vxc_check(replica->noop_index != 0);
         vxc_check(replica->noop_index <= replica->applied_index);
         vxc_check(vxc_fsm_bootstrapped(replica->options.fsm));
+        vxc_check(vxc_fsm_format(replica->options.fsm) >= VXC_FORMAT_SERVED_MIN);
         vxc_check(vxc_fsm_stamp_ms(replica->options.fsm) <= replica->time.stamped_ms);
     } else {
         vxc_check(replica->proposals.open_count == 0);

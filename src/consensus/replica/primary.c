@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/memory.h"
 #include "base/planted.h"
+#include "consensus/policy/migration.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -315,7 +316,7 @@ static void begin_term(struct vxc_replica *replica, uint64_t term)
 {
     vxc_replica_start_time_as_primary(replica, term);
     replica->noop_index = 0;
-    replica->bootstrap_index = 0;
+    replica->setup_index = 0;
     replica->ready = false;
 }
 
@@ -357,27 +358,82 @@ void vxc_replica_update_role(struct vxc_replica *replica)
     }
 }
 
+/* ---- bootstrap and migration ---- */
+
+static unsigned target_format(const struct vxc_replica *replica, bool is_new_cluster)
+{
+    unsigned formats[VXC_CONFIGURATION_MEMBERS_MAX];
+    struct vxc_configuration newest;
+
+    if (replica->options.member_format == NULL) {
+        return VXC_FORMAT_LATEST;
+    }
+    vxc_engine_configuration(replica->engine, &newest);
+    for (uint32_t i = 0; i < newest.count; i++) {
+        formats[i] = replica->options.member_format(replica->options.data, newest.members[i].id);
+    }
+    return vxc_migration_target(formats, newest.count, is_new_cluster);
+}
+
+static bool can_submit_setup(const struct vxc_replica *replica, struct vxc_engine_next_entry *next)
+{
+    return replica->applied_index >= replica->setup_index && replica->proposals.open_count == 0 &&
+           !replica->stopping && can_submit(replica, next);
+}
+
+/* The entry bypasses admission. A primary that refused it on a full disk would never become ready,
+ * and could not serve the deletes that free space. */
+static void submit_setup(struct vxc_replica *replica, const struct vxc_engine_next_entry *next,
+                         const struct vxc_command *commands, size_t count)
+{
+    int rv;
+
+    for (size_t i = 0; i < count; i++) {
+        vxc_exit_unless_allocated(vxc_proposals_add(&replica->proposals, &commands[i], NULL) == 0,
+                                  "a command that sets up the state");
+    }
+    rv = submit_open_entry(replica, next);
+    if (rv == 0) {
+        replica->setup_index = next->index;
+    } else {
+        vxc_proposals_fail_unsubmitted(&replica->proposals, rv, replica, vxc_replica_fail_proposal);
+    }
+}
+
+/* The first format is in the same entry as the cluster id. Otherwise the next primary could not
+ * tell a new cluster from an existing one, which migrates only after it has heard all members. */
 static void propose_bootstrap(struct vxc_replica *replica, const struct vxc_engine_next_entry *next)
 {
     const struct vxc_clock *clock = replica->options.clock;
     uint8_t cluster_id[16] = {0};
-    struct vxc_command command = {.op = VXC_OP_BOOTSTRAP,
-                                  .value = vxc_slice(cluster_id, sizeof cluster_id)};
-    int rv;
 
     if (replica->options.cluster_id != NULL) {
         memcpy(cluster_id, replica->options.cluster_id, sizeof cluster_id);
     } else {
         clock->random(clock->data, cluster_id, sizeof cluster_id);
     }
-    command.a = (int64_t)clock->wall_us(clock->data);
-    vxc_exit_unless_allocated(vxc_proposals_add(&replica->proposals, &command, NULL) == 0,
-                              "the bootstrap command");
-    rv = submit_open_entry(replica, next);
-    if (rv == 0) {
-        replica->bootstrap_index = next->index;
-    } else {
-        vxc_proposals_fail_unsubmitted(&replica->proposals, rv, replica, vxc_replica_fail_proposal);
+    const struct vxc_command commands[] = {
+        {.op = VXC_OP_BOOTSTRAP,
+         .value = vxc_slice(cluster_id, sizeof cluster_id),
+         .a = (int64_t)clock->wall_us(clock->data)},
+        {.op = VXC_OP_UPGRADE, .a = target_format(replica, true)},
+    };
+
+    submit_setup(replica, next, commands, sizeof commands / sizeof commands[0]);
+}
+
+void vxc_replica_migrate_if_supported(struct vxc_replica *replica)
+{
+    const unsigned format = vxc_fsm_format(replica->options.fsm);
+    struct vxc_engine_next_entry next;
+
+    if (format == VXC_FORMAT_LATEST || !can_submit_setup(replica, &next)) {
+        return;
+    }
+    const struct vxc_command upgrade = {.op = VXC_OP_UPGRADE, .a = target_format(replica, false)};
+
+    if (upgrade.a > format) {
+        submit_setup(replica, &next, &upgrade, 1);
     }
 }
 
@@ -386,7 +442,7 @@ void vxc_replica_try_become_ready(struct vxc_replica *replica)
     struct vxc_engine_next_entry next;
     bool confirmed;
 
-    if (replica->role != VXC_ENGINE_LEADER || replica->ready || replica->stopping) {
+    if (replica->role != VXC_ENGINE_LEADER || replica->stopping) {
         return;
     }
     if (replica->noop_index == 0 && can_submit(replica, &next) &&
@@ -399,12 +455,18 @@ void vxc_replica_try_become_ready(struct vxc_replica *replica)
     }
     vxc_engine_on_own_term_entry_applied(replica->engine);
     if (!vxc_fsm_bootstrapped(replica->options.fsm)) {
-        if (replica->bootstrap_index == 0 && can_submit(replica, &next)) {
+        if (can_submit_setup(replica, &next)) {
             propose_bootstrap(replica, &next);
         }
         return;
     }
     replica->write_behind.replaying = false;
+    vxc_replica_migrate_if_supported(replica);
+    if ((replica->applied_index < replica->setup_index ||
+         vxc_fsm_format(replica->options.fsm) < VXC_FORMAT_SERVED_MIN) &&
+        !VXC_PLANTED(old_format_is_served)) {
+        return;
+    }
     if (vxc_replica_expire_overdue(replica) && !VXC_PLANTED(time_ready_precedes_expiry)) {
         return;
     }

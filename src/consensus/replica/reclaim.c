@@ -235,7 +235,7 @@ uint8_t vxc_replica_next_entry_expiry_flags(const struct vxc_replica *replica)
 {
     const struct vxc_fsm *fsm = replica->options.fsm;
 
-    if (vxc_fsm_format(fsm) < VXC_FORMAT_EXPIRY || replica->reclaim.term != replica->term) {
+    if (replica->reclaim.term != replica->term) {
         return 0;
     }
     /* While expiry waits for the disk, only one entry in flight examines deadlines, so that the

@@ -208,7 +208,11 @@ static bool advance_commit_and_apply(struct vxc_replica *replica)
         vxc_replica_restart_engine(replica);
     }
     vxc_replica_update_role(replica);
-    vxc_replica_try_become_ready(replica);
+    if (replica->ready) {
+        vxc_replica_migrate_if_supported(replica);
+    } else {
+        vxc_replica_try_become_ready(replica);
+    }
     return more;
 }
 

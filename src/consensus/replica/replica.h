@@ -78,9 +78,6 @@ struct vxc_replica_options {
     uint32_t heartbeat_ms;
     bool apply_each; /* reference mode: commit LMDB after every command */
     bool sites;      /* measure the replication lag */
-    /* An earlier release may open the directory next. It discards log segments below the full size,
-     * and cannot replace them on a full disk. */
-    bool may_roll_back;
 
     uint64_t quota_bytes; /* limit on the keys and values that a primary admits; 0 = none */
 
@@ -109,6 +106,9 @@ struct vxc_replica_options {
     /* Returns the --site and --expect of a member. *site is preset to the recorded site and *expect
      * to 0; see struct vxc_placed_member. May be NULL. */
     void (*get_member_options)(void *data, uint64_t id, const char **site, uint32_t *expect);
+    /* The highest state format that a member, which may be this node, supports and does not hold
+     * back; 0 if it has not connected yet. NULL = VXC_FORMAT_LATEST for all. */
+    unsigned (*member_format)(void *data, uint64_t id);
     /* Called once for each accepted proposal. result->code is VXC_EUNKNOWN if the node lost the
      * primary role while it was in flight. Slices are borrowed during the call. */
     void (*on_result)(void *data, struct vxc_proposal *proposal, const struct vxc_result *result);
@@ -333,7 +333,7 @@ bool vxc_replica_has_diverged(const struct vxc_replica *replica);
 bool vxc_replica_is_sole_voter(const struct vxc_replica *replica);
 
 bool vxc_replica_is_primary(const struct vxc_replica *replica);
-/* Whether this is a primary that has applied its no-op, bootstrapped the state, and expired what
+/* Whether this is a primary that has applied its no-op, bootstrapped and migrated the state, and expired what
  * was due before its term. */
 bool vxc_replica_is_ready(const struct vxc_replica *replica);
 

@@ -29,9 +29,7 @@ enum {
 void vxc_replica_grow_storage(struct vxc_replica *replica)
 {
     vxc_store_grow_reserve(replica->options.store);
-    vxc_log_grow_segments(replica->options.log, replica->options.may_roll_back
-                                                    ? VXC_LOG_SEGMENT_SIZE
-                                                    : VXC_LOG_SEGMENT_SIZE_MIN);
+    vxc_log_grow_segments(replica->options.log);
 }
 
 /* Only a single node can refuse every entry that it has no space for. A member of a cluster must be
@@ -41,8 +39,7 @@ static void grow_storage_if_needed(struct vxc_replica *replica)
     struct vxc_configuration newest;
 
     vxc_engine_configuration(replica->engine, &newest);
-    if (newest.count != 1 || replica->options.may_roll_back ||
-        replica->write_behind.state_bytes >= VXC_STATE_SMALL_BYTES) {
+    if (newest.count != 1 || replica->write_behind.state_bytes >= VXC_STATE_SMALL_BYTES) {
         vxc_replica_grow_storage(replica);
     } else if (!vxc_log_has_initial_segment_size(replica->options.log)) {
         vxc_store_grow_reserve(replica->options.store);

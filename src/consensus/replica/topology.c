@@ -78,7 +78,7 @@ static void write_if_changed(struct vxc_replica *replica)
     const bool is_single = t->intended.voters == 1 && stored->voters + stored->site_count == 0 &&
                            t->intended.switchover_target[0] == '\0';
 
-    if (vxc_fsm_format(replica->options.fsm) >= VXC_FORMAT_TOPOLOGY && !is_single &&
+    if (!is_single &&
         !vxc_intended_topology_equal(&t->intended, is_in_flight ? &t->proposed : stored)) {
         (void)vxc_replica_write_topology(replica, NULL); /* a failure is retried after RETRY_MS */
     }

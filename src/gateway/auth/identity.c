@@ -402,30 +402,3 @@ const char *vxc_identity_change_reason(const struct vxc_caller *caller)
     return NULL;
 }
 
-bool vxc_identity_change_widens_access(const struct vxc_gateway *g, const struct vxc_message *m)
-{
-    const bool is_removal = m->kind == VXC_KIND_USER_REMOVE;
-    const struct vxc_slice user = is_removal ? m->user_remove.name : m->user_set.name;
-    struct vxc_user_view view;
-    struct vxc_slice generic, name;
-    struct vxc_list names;
-
-    if (vxc_fsm_format(g->options.fsm) >= VXC_FORMAT_ACCESS || g->options.client_name == NULL) {
-        return false;
-    }
-    generic = vxc_slice_of_string(g->options.client_name);
-    if (vxc_fsm_user(g->options.fsm, user, &view) != 0 ||
-        !vxc_slice_equal(user_of_certificate_name(g, generic).user, user)) {
-        return false;
-    }
-    if (is_removal) {
-        return true;
-    }
-    for (names = m->user_set.certificates; vxc_list_next_item(&names, &name);) {
-        if (vxc_slice_equal(name, generic)) {
-            return false;
-        }
-    }
-    return (m->user_set.flags & VXC_USER_KEEP_CERTIFICATES) == 0 &&
-           vxc_fsm_user(g->options.fsm, generic, &view) != 0;
-}

@@ -169,12 +169,6 @@ bool vxc_user_change_blocks_caller(const struct vxc_caller *caller, const struct
     return false;
 }
 
-bool vxc_user_change_must_wait(const struct vxc_gateway *g)
-{
-    return vxc_fsm_format(g->options.fsm) < VXC_FORMAT_ACCESS &&
-           (g->access.change_count > 0 || !g->leading);
-}
-
 /* ---- applied changes ---- */
 
 static void close_for_identity_change(struct vxc_caller *caller, const char *why)

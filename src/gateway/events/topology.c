@@ -15,7 +15,6 @@ void vxc_topology_subscribe(struct vxc_caller *caller)
         (caller->features & VXC_FEATURE_MEMBERS) != 0) {
         LIST_INSERT_HEAD(&caller->gateway->topology.callers, caller, topology_link);
         caller->follows_members = true;
-        caller->gateway->topology.owed_features |= caller->withheld_features;
     }
 }
 
@@ -57,8 +56,6 @@ void vxc_topology_turn(struct vxc_gateway *g, uint64_t now_ms)
     checksum = checksum_of_members(g);
     if (g->topology.owes_cluster_id && vxc_gateway_has_cluster_id(g)) {
         g->topology.owes_cluster_id = false;
-    } else if ((g->topology.owed_features & vxc_gateway_features(g)) != 0) {
-        g->topology.owed_features &= ~vxc_gateway_features(g);
     } else if (checksum == g->topology.checksum) {
         return;
     }

@@ -390,7 +390,6 @@ void vxc_membership_begin(struct vxc_pending_request *r, const struct vxc_messag
 {
     struct vxc_gateway *g = r->caller->gateway;
     struct vxc_error err = {0};
-    const char *text;
     int rv = vxc_audit_request(r, m);
 
     if (rv == 0 && m->kind == VXC_KIND_SITE_FAILOVER) { /* needs no primary */
@@ -401,9 +400,8 @@ void vxc_membership_begin(struct vxc_pending_request *r, const struct vxc_messag
         return;
     }
     rv = rv != 0 ? rv : vxc_gateway_check_primary(g);
-    text = rv == 0 ? vxc_route_state_format_error(m, vxc_fsm_format(g->options.fsm)) : NULL;
-    if (rv != 0 || text != NULL) {
-        fail_change(r, rv != 0 ? rv : VXC_EUNSUPPORTED, text);
+    if (rv != 0) {
+        fail_change(r, rv, NULL);
         return;
     }
     if (m->kind == VXC_KIND_CHECKPOINT) {

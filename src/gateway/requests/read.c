@@ -198,6 +198,15 @@ bool vxc_read_may_execute(struct vxc_caller *caller, uint16_t kind, struct vxc_s
     return readiness == READY;
 }
 
+/* Only a stale read can find an old state format, because a primary migrates before it is ready.
+ * The gateway's own requests, such as status and snapshots, work in every format. */
+static bool awaits_migration(const struct vxc_gateway *g, uint16_t kind)
+{
+    return vxc_gateway_has_state(g) && vxc_fsm_format(g->options.fsm) < VXC_FORMAT_SERVED_MIN &&
+           vxc_op_info(vxc_message_op(kind))->object != VXC_OBJECT_GATEWAY &&
+           !VXC_PLANTED(old_format_is_read);
+}
+
 static void execute_read(struct vxc_caller *caller, uint32_t request_id,
                          const struct vxc_message *m)
 {
@@ -216,6 +225,12 @@ static void execute_read(struct vxc_caller *caller, uint32_t request_id,
     }
     if (!vxc_gateway_has_replica(g) && m->kind != VXC_KIND_STATUS) {
         vxc_reply_error(caller, m->kind, request_id, VXC_EBUSY, NULL);
+        return;
+    }
+    if (awaits_migration(g, m->kind)) {
+        vxc_reply_error(caller, m->kind, request_id, VXC_EBUSY,
+                        "busy: this member's state has not been set up or migrated yet, which "
+                        "needs a primary; retry later");
         return;
     }
     (void)vxc_caller_namespace(caller);

@@ -1,6 +1,5 @@
 /* Turns a request into a command or query of the state machine. The regular cases come from
  * VXC_REQUEST_MAP in message.def. */
-#include "fsm/format.h"
 #include "gateway/internal.h"
 
 #include <string.h>
@@ -258,25 +257,12 @@ int vxc_route_transaction_kinds(const struct vxc_message *m, struct vxc_buffer *
     return rv;
 }
 
-const char *vxc_route_state_format_error(const struct vxc_message *m, unsigned format)
-{
-    uint16_t op = vxc_message_op(m->kind);
-
-    if (m->kind == VXC_KIND_TRANSACTION) {
-        struct vxc_list lists[2] = {m->transaction.then_operations, m->transaction.else_operations};
-        struct vxc_slice payload;
-        uint16_t kind;
-
-        op = vxc_transaction_has_lock_condition(&m->transaction) ? VXC_OP_FENCED_WRITE : op;
-        for (int i = 0; i < 2; i++) {
-            while (vxc_op_info(op)->format <= format &&
-                   vxc_list_next_message(&lists[i], &kind, &payload)) {
-                op = vxc_message_op(kind);
-            }
-        }
-    }
-    return vxc_op_info(op)->format > format ? vxc_op_format_too_old_text(op) : NULL;
-}
+/* A member exits on an operation that it does not know, and requests are not checked against the
+ * state format. The first operation of a later format must add that check. */
+#define X(NAME, number, text, OBJECT, PERMISSION, EFFECT, SPACE, AUDIT, NEST, format, traits)      \
+    static_assert(format <= VXC_FORMAT_SERVED_MIN, #NAME ": refuse it until the state has migrated");
+#include "base/operation.def"
+#undef X
 
 static bool op_creates_object_implicitly(uint16_t op)
 {

@@ -1,6 +1,5 @@
 /* Switchover and failover requests, and the epoch of a connection. */
 #include "base/check.h"
-#include "fsm/format.h"
 #include "gateway/internal.h"
 
 #include <inttypes.h>
@@ -28,38 +27,13 @@ void vxc_site_refuse_old_epoch(struct vxc_caller *caller, const struct vxc_frame
                                "a site failover has started a new epoch; reconnect");
 }
 
-/* Checks the site name and the members' versions. An old member would otherwise appear as an
- * unknown site. */
-static int check_site_name_and_support(const struct vxc_gateway *g, struct vxc_slice name,
-                                       char site[VXC_SITE_TEXT_SIZE], struct vxc_error *err)
+static int read_site_name(struct vxc_slice name, char site[VXC_SITE_TEXT_SIZE],
+                          struct vxc_error *err)
 {
-    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
-    const uint32_t count = vxc_replica_members(g->options.replica, members);
-
     vxc_site_name_copy(site, name);
-    if (site[0] == '\0') {
-        return vxc_error_set(err, VXC_EINVAL, "invalid site name: expected %s",
-                             VXC_SITE_NAME_RULES);
-    }
-    if (vxc_fsm_format(g->options.fsm) >= VXC_FORMAT_SITES) {
-        return 0;
-    }
-    if (g->options.held_format != 0 && g->options.held_format < VXC_FORMAT_SITES) {
-        return vxc_error_set(err, VXC_EUNSUPPORTED,
-                             "sites need state format 4" VXC_TEXT_FORMAT_REMEDY);
-    }
-    for (uint32_t i = 0; g->options.version_of != NULL && i < count; i++) {
-        const uint8_t version = g->options.version_of(g->options.data, members[i].id);
-
-        if (version != 0 && version < VXC_PEER_VERSION_SITES) {
-            return vxc_error_set(
-                err, VXC_EUNSUPPORTED,
-                "member %" PRIu64 " runs a release that does not support sites, or holds an older "
-                "--state-format: upgrade all members first (docs/operators/upgrade.md)",
-                members[i].id);
-        }
-    }
-    return 0;
+    return site[0] != '\0' ? 0
+                           : vxc_error_set(err, VXC_EINVAL, "invalid site name: expected %s",
+                                           VXC_SITE_NAME_RULES);
 }
 
 /* A switchover uses the sites recorded in the state, which briefly lag the members' options. */
@@ -67,26 +41,16 @@ static int check_sites_recorded(const struct vxc_gateway *g, struct vxc_error *e
 {
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
     const uint32_t count = vxc_replica_members(g->options.replica, members);
-    const bool has_format = vxc_fsm_format(g->options.fsm) >= VXC_FORMAT_SITES;
-    bool recorded = has_format;
 
     for (uint32_t i = 0; i < count; i++) {
         const uint64_t id = members[i].id;
 
-        if (!has_format && g->options.version_of != NULL &&
-            g->options.version_of(g->options.data, id) == 0) {
-            return vxc_error_set(err, VXC_EUNSUPPORTED,
-                                 "member %" PRIu64
-                                 " is unreachable and not known to support sites: start it with "
-                                 "this release, or remove it",
-                                 id);
+        if (strcmp(vxc_site_of(g, id), vxc_fsm_member_site(g->options.fsm, id)) != 0) {
+            return vxc_error_set(err, VXC_EBUSY,
+                                 "the sites of the members are not recorded yet; retry later");
         }
-        recorded =
-            recorded && strcmp(vxc_site_of(g, id), vxc_fsm_member_site(g->options.fsm, id)) == 0;
     }
-    return recorded ? 0
-                    : vxc_error_set(err, VXC_EBUSY,
-                                    "the sites of the members are not recorded yet; retry later");
+    return 0;
 }
 
 int vxc_site_switchover(struct vxc_pending_request *r, struct vxc_slice name,
@@ -94,7 +58,7 @@ int vxc_site_switchover(struct vxc_pending_request *r, struct vxc_slice name,
 {
     const struct vxc_gateway *g = r->caller->gateway;
     char site[VXC_SITE_TEXT_SIZE];
-    int rv = check_site_name_and_support(g, name, site, err);
+    int rv = read_site_name(name, site, err);
 
     rv = rv != 0 ? rv : check_sites_recorded(g, err);
     return rv != 0 ? rv : vxc_replica_switchover(g->options.replica, site, &r->proposal, step, err);
@@ -115,7 +79,7 @@ int vxc_site_failover(struct vxc_pending_request *r, const struct vxc_msg_site_f
     if ((request->flags & ~(uint64_t)VXC_FAILOVER_FLAGS) != 0) {
         return vxc_error_set(err, VXC_EINVAL, "unknown failover flags");
     }
-    rv = check_site_name_and_support(g, request->site, site, err);
+    rv = read_site_name(request->site, site, err);
     rv = rv != 0 ? rv
                  : vxc_replica_failover(g->options.replica, site, (uint32_t)request->flags, err);
     if (rv == 0) {

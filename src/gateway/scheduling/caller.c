@@ -338,8 +338,7 @@ bool vxc_caller_admit_write(struct vxc_caller *caller, const struct vxc_message 
         vxc_conn_pause_and_redeliver_frame(caller->conn);
         return false;
     }
-    if (vxc_user_change_blocks_caller(caller, NULL) ||
-        (vxc_is_user_change(m->kind) && vxc_user_change_must_wait(g))) {
+    if (vxc_user_change_blocks_caller(caller, NULL)) {
         add_to_waiting_callers(caller);
     } else if (vxc_write_must_wait(g, write_class, size)) {
         *held_size = vxc_max_u64(*held_size, size + 1);

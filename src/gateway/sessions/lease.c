@@ -415,10 +415,7 @@ void vxc_lease_on_result(struct vxc_gateway *g, struct vxc_pending_request *r,
  * deadline. */
 static uint64_t check_lease(struct vxc_gateway *g, struct vxc_lease *lease, uint64_t now_ms)
 {
-    const struct vxc_session_close_policy grace =
-        (vxc_gateway_features(g) & VXC_FEATURE_SHARED_LOCKS) != 0
-            ? lease->grace
-            : (struct vxc_session_close_policy){.expire_ms = lease->grace.expire_ms};
+    const struct vxc_session_close_policy grace = lease->grace;
     const uint64_t silent_ms = vxc_max_u64(vxc_lease_contact_ms(lease) + lease->timeout_ms,
                                            inherited_lease_expiry_min_ms(g, lease));
     const uint64_t grace_ms = deadline_after_close_ms(lease, grace.expire_ms);
@@ -493,7 +490,6 @@ uint64_t vxc_gateway_turn(struct vxc_gateway *g)
     if (!g->leading) {
         return CHECK_MS_MAX;
     }
-    vxc_gateway_upgrade_format(g);
     wait_ms = vxc_renewals_turn(g, now_ms);
     if (now_ms >= g->leases_due_ms) {
         g->leases_due_ms = now_ms + check_all_leases(g, now_ms);

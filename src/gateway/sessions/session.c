@@ -18,20 +18,6 @@ bool vxc_gateway_has_cluster_id(const struct vxc_gateway *g)
     return vxc_gateway_has_state(g) && vxc_fsm_bootstrapped(g->options.fsm);
 }
 
-uint64_t vxc_gateway_features(const struct vxc_gateway *g)
-{
-    const unsigned format = vxc_gateway_has_state(g) ? vxc_fsm_format(g->options.fsm) : 0;
-    uint64_t features = VXC_FEATURES;
-
-    if (format < VXC_FORMAT_SHARED_LOCKS) {
-        features -= VXC_FEATURE_SHARED_LOCKS;
-    }
-    if (format < VXC_FORMAT_TRANSIENT) {
-        features -= VXC_FEATURE_TRANSIENT;
-    }
-    return format < VXC_FORMAT_ORDER ? features - VXC_FEATURE_ORDER : features;
-}
-
 /* With VXC_FEATURE_PARKING, a resume on an older connection is refused (docs/reference/leases.md,
  * rule 5). Age counts from the first hello answered as the primary: a client resumes only after
  * that reply, so it had not abandoned the connection yet. A later hello may have been delayed
@@ -57,7 +43,7 @@ static void answer_hello(struct vxc_caller *caller, uint32_t request_id, uint8_t
         vxc_replica_status(g->options.replica, &status);
     }
     m.hello_reply.version = VXC_PROTOCOL_VERSION;
-    m.hello_reply.features = caller->features & vxc_gateway_features(g);
+    m.hello_reply.features = caller->features;
     m.hello_reply.node_id = g->options.node_id;
     m.hello_reply.cluster_id =
         vxc_slice(vxc_gateway_has_state(g) ? vxc_fsm_cluster_id(g->options.fsm) : no_cluster, 16);
@@ -89,8 +75,6 @@ static void answer_hello(struct vxc_caller *caller, uint32_t request_id, uint8_t
         vxc_topology_subscribe(caller);
         g->topology.owes_cluster_id = true;
     }
-    caller->withheld_features = caller->features - m.hello_reply.features;
-    g->topology.owed_features |= caller->withheld_features;
     vxc_reply_message(caller, request_id, flags, &m);
     if (g->is_stopping) {
         vxc_caller_announce_close(caller);
@@ -99,11 +83,8 @@ static void answer_hello(struct vxc_caller *caller, uint32_t request_id, uint8_t
 
 void vxc_session_resend_hello_reply(struct vxc_caller *caller)
 {
-    const struct vxc_gateway *g = caller->gateway;
-
-    if ((caller->lacks_cluster_id && vxc_gateway_has_cluster_id(g) &&
-         !VXC_PLANTED(cluster_id_not_announced)) ||
-        ((caller->withheld_features & vxc_gateway_features(g)) != 0 && caller->epoch == g->epoch)) {
+    if (caller->lacks_cluster_id && vxc_gateway_has_cluster_id(caller->gateway) &&
+        !VXC_PLANTED(cluster_id_not_announced)) {
         answer_hello(caller, 0, VXC_FRAME_EVENT);
     }
 }
@@ -215,13 +196,11 @@ static void open_session(struct vxc_pending_request *r, const struct vxc_msg_ses
         .namespace_id = r->caller->namespace_id,
         .a = open->timeout_ms == 0 ? g->options.timeout_ms : open->timeout_ms,
         .name = open->name,
+        .key = vxc_connection_stats_process(&r->caller->stats),
         .expect = vxc_slice_of_string(vxc_identity_name(r->caller)),
         .value = vxc_slice(secret, sizeof secret),
     };
 
-    if (vxc_fsm_format(g->options.fsm) >= VXC_FORMAT_PROCESSES) {
-        command.key = vxc_connection_stats_process(&r->caller->stats);
-    }
     g->options.clock->random(g->options.clock->data, secret, sizeof secret);
     r->grace = (struct vxc_session_close_policy){.expire_ms = open->close_grace_ms,
                                                  .withdraw_ms = open->withdraw_ms,

@@ -8,35 +8,31 @@ unsigned vxc_node_state_format_limit(const struct vxc_node *n)
     return n->options.state_format < VXC_FORMAT_LATEST ? (unsigned)n->options.state_format : 0;
 }
 
-/* Every state begins in format 1. A new node that was killed may still have that state on disk. */
+/* A new node that was killed may still have its initial state on disk. */
 static bool has_initial_state(const struct vxc_node *n)
 {
-    return n->fsm == NULL || (vxc_fsm_format(n->fsm) == VXC_FORMAT_LISTS && !n->identity.clean &&
+    return n->fsm == NULL || (vxc_fsm_format(n->fsm) == VXC_FORMAT_INITIAL && !n->identity.clean &&
                               vxc_fsm_quota_used(n->fsm) == 0);
 }
 
-/* Whether some member is known to support only format 1, so that the cluster stays at that
- * format. */
-static bool has_member_limited_to_format_1(const struct vxc_node *n)
+unsigned vxc_node_member_format(void *node, uint64_t id)
 {
-    struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
-    const uint32_t count = n->cluster != NULL ? vxc_replica_members(n->replica, members) : 0;
+    const struct vxc_node *n = node;
 
-    for (uint32_t i = 0; i < count; i++) {
-        const uint8_t version = vxc_cluster_member_protocol_version(n->cluster, members[i].id);
-
-        if (version != 0 && version <= vxc_format_peer_version(VXC_FORMAT_LISTS)) {
-            return true;
-        }
+    if (id == n->options.node_id) {
+        return n->options.state_format != 0 ? (unsigned)n->options.state_format : VXC_FORMAT_LATEST;
     }
-    return false;
+    const uint8_t version =
+        n->cluster != NULL ? vxc_cluster_member_protocol_version(n->cluster, id) : 0;
+
+    return version != 0 ? vxc_format_of_peer_version(version) : 0;
 }
 
 int vxc_node_check_format(struct vxc_node *n, struct vxc_error *err)
 {
     const unsigned held = vxc_node_state_format_limit(n);
 
-    n->logged_format = n->fsm != NULL ? vxc_fsm_format(n->fsm) : VXC_FORMAT_LISTS;
+    n->logged_format = n->fsm != NULL ? vxc_fsm_format(n->fsm) : VXC_FORMAT_INITIAL;
     n->awaits_first_format = has_initial_state(n);
     if (held == 0) {
         return 0;
@@ -59,7 +55,6 @@ void vxc_node_log_format_migration(struct vxc_node *n)
     const unsigned held = vxc_node_state_format_limit(n);
 
     if (format <= n->logged_format) {
-        n->awaits_first_format = n->awaits_first_format && !has_member_limited_to_format_1(n);
         return;
     }
     if (!n->awaits_first_format) {

@@ -11,10 +11,15 @@
 
 #include "base/error.h"
 
+#include <stdint.h>
+
 struct vxc_node;
 
 /* The highest state format that the state-format option permits; 0 if it permits the latest one. */
 unsigned vxc_node_state_format_limit(const struct vxc_node *node);
+
+/* The replica's hook `member_format`. */
+unsigned vxc_node_member_format(void *node, uint64_t id);
 
 /* Call once at startup, after the state is opened and before the Raft log is replayed. VXC_EINVAL
  * if the data is already newer than the option permits. */

@@ -206,7 +206,7 @@ static void note_session(struct access_state *access, uint64_t index, const stru
                                 .ended_index = UINT64_MAX,
                                 .opener = opener,
                                 .is_pipelined = is_pipelined(access, c),
-                                .has_owner = opener != NULL && policy_has_format_3(access->policy)};
+                                .has_owner = opener != NULL};
     memcpy(session->secret, c->value.data, SECRET_SIZE);
 }
 
@@ -234,9 +234,8 @@ void access_on_result(struct world *world, uint64_t index, const struct vxc_comm
         r->applied_user = policy_user(access->policy, &r->credential, index);
         check_write(world, index, r, c);
     }
-    if (c->op == VXC_OP_USER_SET ||
-        ((c->op == VXC_OP_USER_REMOVE || c->op == VXC_OP_UPGRADE) && result->found)) {
-        world->counts.user_changes += c->op != VXC_OP_UPGRADE;
+    if (c->op == VXC_OP_USER_SET || (c->op == VXC_OP_USER_REMOVE && result->found)) {
+        world->counts.user_changes++;
         policy_apply(access->policy, index, c);
     } else if (c->op == VXC_OP_SESSION_OPEN && ledger_session(world, result->token) == NULL) {
         note_session(access, index, r, c, result);

@@ -61,15 +61,13 @@ struct owner {
 struct standing {
     bool is_refused, refuses_key;
     /* Removing a user never widens access, whatever the other rules say: the access from before a
-     * removal is a limit until an operator sets one of the certificate's users. Before state format
-     * 3, only the generic client certificate has this guarantee. */
+     * removal is a limit until an operator sets one of the certificate's users. */
     bool is_limited;
     struct access limit;
 };
 
 struct state {
     uint64_t index;
-    bool has_format_3;
     struct user users[USERS];
     struct owner owners[CERTIFICATE_NAMES];
     struct standing certificates[CERTIFICATES];
@@ -357,10 +355,10 @@ static struct access read_grants(struct items grants)
     return access;
 }
 
-/* From state format 3 on, a name that its user loses stays retired. */
+/* A name that its user loses stays retired. */
 static void drop_name(struct state *state, int name, int user)
 {
-    state->owners[name] = (struct owner){state->has_format_3 ? user : NOBODY, state->has_format_3};
+    state->owners[name] = (struct owner){user, true};
 }
 
 static void drop_names(struct state *state, int user)
@@ -434,7 +432,7 @@ static void change_user(const struct policy *policy, const struct state *before,
     for (unsigned i = 0; i < CERTIFICATES; i++) {
         struct standing *standing = &after->certificates[i];
 
-        if (is_removal && (after->has_format_3 || i == GENERIC_CLIENT)) {
+        if (is_removal) {
             standing->limit = by_certificate(policy, before, i).access;
             standing->is_limited = true;
         } else if (has_name_of(before, i, user) || has_name_of(after, i, user)) {
@@ -488,9 +486,7 @@ void policy_apply(struct policy *policy, uint64_t index, const struct vxc_comman
 
     *state = state[-1];
     state->index = index;
-    if (command->op == VXC_OP_UPGRADE) {
-        state->has_format_3 |= command->a >= VXC_FORMAT_ACCESS;
-    } else if (user != NOBODY) {
+    if (user != NOBODY) {
         change_user(policy, state - 1, state, user, command);
     } else {
         change_refusal(state, command);
@@ -580,11 +576,6 @@ bool policy_must(const struct policy *policy, const struct credential *credentia
 int policy_user(const struct policy *policy, const struct credential *credential, uint64_t index)
 {
     return identify(policy, &policy->states[state_at(policy, index)], credential).user;
-}
-
-bool policy_has_format_3(const struct policy *policy)
-{
-    return policy->states[policy->count - 1].has_format_3;
 }
 
 /* ---- reports ---- */

@@ -99,7 +99,7 @@ struct policy_options {
 struct policy;
 
 struct policy *policy_create(struct policy_options options);
-/* Takes a USER_SET, USER_REMOVE or UPGRADE that succeeded. */
+/* Takes a USER_SET or USER_REMOVE that succeeded. */
 void policy_apply(struct policy *policy, uint64_t index, const struct vxc_command *command);
 
 /* True when the newest state permits it. */
@@ -119,7 +119,6 @@ bool policy_must(const struct policy *policy, const struct credential *credentia
 
 /* The user after the entry; NOBODY for the administrator and the local operator too. */
 int policy_user(const struct policy *policy, const struct credential *credential, uint64_t index);
-bool policy_has_format_3(const struct policy *policy); /* in the newest state */
 
 /* For violation reports. The texts are valid until the next call of the same function. */
 const char *policy_describe(const struct policy *policy, const struct credential *credential,

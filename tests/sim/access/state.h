@@ -71,7 +71,7 @@ struct session {
     uint64_t ended_index;         /* UINT64_MAX while it lives */
     const struct request *opener; /* NULL for a legacy join */
     bool is_pipelined;            /* of the pipelined client; callers leave it alone */
-    bool has_owner;               /* from state format 3 on: the user who opened it */
+    bool has_owner;               /* the user who opened it is known */
     uint8_t secret[SECRET_SIZE];
 };
 

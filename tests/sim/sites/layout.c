@@ -125,7 +125,7 @@ void sites_record(struct node *node)
     struct sites *sites = world->sites;
     node_set members;
 
-    if (!vxc_replica_is_ready(node->replica) || vxc_fsm_format(node->fsm) < VXC_FORMAT_SITES ||
+    if (!vxc_replica_is_ready(node->replica) ||
         world->now_ns < sites->record_due_ns[node->id]) {
         return;
     }

@@ -121,7 +121,7 @@ static struct node *newest_node(struct world *world)
 
 static bool has_sites(const struct node *node)
 {
-    return vxc_fsm_format(node->fsm) >= VXC_FORMAT_SITES;
+    return vxc_fsm_has_operation(node->fsm, VXC_OP_FAILOVER);
 }
 
 /* Like vxc, avoid a coordinator that has promised but never received the log. It can be the only

@@ -13,7 +13,7 @@ struct cluster {
     bool up[NODES_MAX + 1];
     bool cut[NODES_MAX + 1][NODES_MAX + 1]; /* from, to */
     uint64_t unprobed;                      /* a node that receives all but probes; 0 = none */
-    bool drops_reports;                     /* as releases before 0.4.0 do */
+    bool drops_reports;                     /* health reports are lost */
     struct vxc_configuration initial;
     uint32_t count;
     size_t frame_bytes;

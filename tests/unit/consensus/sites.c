@@ -18,7 +18,6 @@ void commit(struct cluster *c, struct vxc_command command)
 void create(struct cluster *c, const char *sites)
 {
     cluster_create_of(c, 1);
-    commit(c, (struct vxc_command){.op = VXC_OP_UPGRADE, .a = VXC_FORMAT_SITES});
     for (size_t i = 0; sites[i] != '\0'; i++) {
         const uint64_t id = i == 0 ? 1 : join_node(c);
         struct write write = {.proposal = {.data = &write}};

@@ -301,6 +301,8 @@ static void close_parts(struct world *world)
     vxc_vote_close(world->vote);
 }
 
+unsigned (*world_member_format)(void *data, uint64_t id);
+
 int world_start(struct world *world)
 {
     /* a quarter of the changed rows starts a commit: 64 MiB, which a test can write */
@@ -326,6 +328,7 @@ int world_start(struct world *world)
         .inflight_bytes = world->options.inflight_bytes,
         .data = world,
         .get_member_options = options_of,
+        .member_format = world_member_format,
         .on_result = count_result,
         .on_event = count_event,
         .on_role = count_role,

@@ -80,6 +80,9 @@ struct write {
     uint64_t index;
 };
 
+/* The hook `member_format` of the replicas that start from now on. */
+extern unsigned (*world_member_format)(void *data, uint64_t id);
+
 void world_create(struct world *world, const struct world_options *options);
 /* Opens the folder and starts the replica; does not wait until it is ready. 0 or the code. */
 int world_start(struct world *world);

@@ -645,13 +645,9 @@ struct vxc_msg_session_reply client_open_session(struct client *c)
 
 struct world *world_before_migration(void **state)
 {
-    struct world *w;
-
     assert_int_equal(world_teardown(state), 0);
     fixture_format = VXC_FORMAT_LISTS;
     assert_int_equal(world_setup(state), 0);
     fixture_format = VXC_FORMAT_LATEST;
-    w = *state;
-    vxc_buffer_free(&w->replica.proposals[--w->replica.proposal_count].command); /* the upgrade */
-    return w;
+    return *state;
 }

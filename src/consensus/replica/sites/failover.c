@@ -578,7 +578,7 @@ int vxc_replica_failover(struct vxc_replica *replica, const char *site, uint32_t
     if (!vxc_replica_has_sites(replica)) {
         return vxc_error_set(err, VXC_EUNSUPPORTED,
                              "the state of node %" PRIu64
-                             " has no sites: a member ran a release without them, or this node "
+                             " has no sites: it was written by a release without them, or this node "
                              "never caught up; try another member of the site, or restore a "
                              "snapshot (docs/operators/recovery.md)",
                              replica->options.node_id);

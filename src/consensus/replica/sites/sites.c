@@ -27,7 +27,7 @@ const char *vxc_replica_site(const struct vxc_replica *replica, uint64_t id)
 
 bool vxc_replica_has_sites(const struct vxc_replica *replica)
 {
-    return vxc_fsm_format(replica->options.fsm) >= VXC_FORMAT_SITES || replica->sites.count > 0;
+    return vxc_fsm_has_operation(replica->options.fsm, VXC_OP_SITE_SET) || replica->sites.count > 0;
 }
 
 /* If the table is full, the oldest site is replaced. */

@@ -255,7 +255,7 @@ static void a_hung_primary_hands_over_to_members_that_have_just_recovered(void *
     assert_int_equal(elections(), 1);
 }
 
-static void a_hung_primary_hands_over_to_members_of_an_older_release(void **state)
+static void a_hung_primary_hands_over_to_members_that_have_not_reported(void **state)
 {
     (void)state;
     c.drops_reports = true;
@@ -637,7 +637,7 @@ int main(void)
         TEST(the_raft_engine_can_restart_while_an_entry_is_only_partly_applied),
         TEST(a_primary_with_slow_commits_keeps_its_role_if_its_followers_apply_slowly),
         TEST(a_hung_primary_hands_over_to_members_that_have_just_recovered),
-        TEST(a_hung_primary_hands_over_to_members_of_an_older_release),
+        TEST(a_hung_primary_hands_over_to_members_that_have_not_reported),
         TEST(equally_slow_disks_keep_their_primary),
         TEST(disks_so_slow_that_they_count_as_hung_keep_their_primary),
         TEST(a_slow_link_causes_a_handover_even_if_an_entry_gets_through),

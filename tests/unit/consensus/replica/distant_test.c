@@ -51,6 +51,7 @@ static void entries_are_pipelined_without_waiting_for_acknowledgments(void **sta
     (void)state;
     cluster_create_of(&c, 3);
     id = primary(&c);
+    put(&c, id, "k", "v"); /* follows the primary's own first entries */
     settle(&c);
     far = another(&c, id);
     c.cut[far][id] = true;
@@ -63,7 +64,7 @@ static void entries_are_pipelined_without_waiting_for_acknowledgments(void **sta
 }
 
 /* carry() looks at each message. */
-static void a_new_member_gets_a_long_log_in_messages_that_old_releases_accept(void **state)
+static void a_new_member_gets_a_long_log_in_messages_that_every_peer_accepts(void **state)
 {
     struct cluster c;
     struct write write = {.proposal = {.data = &write}};
@@ -165,7 +166,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(entries_are_pipelined_without_waiting_for_acknowledgments),
-        cmocka_unit_test(a_new_member_gets_a_long_log_in_messages_that_old_releases_accept),
+        cmocka_unit_test(a_new_member_gets_a_long_log_in_messages_that_every_peer_accepts),
         cmocka_unit_test(bytes_in_flight_are_bounded_and_heartbeats_continue),
         cmocka_unit_test(lost_appends_do_not_block_the_flow_control_window),
         cmocka_unit_test(guard_g12_skips_a_conflicting_tail_in_few_round_trips),

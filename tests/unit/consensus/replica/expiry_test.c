@@ -52,14 +52,12 @@ static uint64_t backlog(const struct cluster *c, uint64_t id)
 /* Returns the primary, in whose next turn ROWS entries expire. */
 static uint64_t start(struct cluster *c, uint32_t voters)
 {
-    const struct vxc_command upgrade = {.op = VXC_OP_UPGRADE, .a = VXC_FORMAT_EXPIRY};
     uint64_t id;
 
     stalled = NULL;
     lacks_space = false;
     cluster_create_of(c, voters);
     id = primary(c);
-    assert_int_equal(vxc_replica_propose(c->worlds[id].replica, &upgrade, NULL), 0);
     put_many(&c->worlds[id], 0, ROWS, TTL_MS);
     turns(c, 2 * TURNS_S);
     for (uint64_t i = 1; i <= voters; i++) {
@@ -128,7 +126,6 @@ static struct world *start_latest(struct cluster *c)
 {
     stalled = NULL;
     cluster_create_of(c, 3);
-    apply(c, &(struct vxc_command){.op = VXC_OP_UPGRADE, .a = VXC_FORMAT_LATEST});
     put_many(&c->worlds[primary(c)], 0, ROWS, TTL_MS);
     turns(c, 2 * TURNS_S);
     return &c->worlds[primary(c)];

@@ -116,14 +116,11 @@ static void reject_write_after_wait(void)
 /* Leaves the disks full until half of the values are deleted. */
 static int set_up(void **state)
 {
-    const struct vxc_command upgrade = {.op = VXC_OP_UPGRADE, .a = VXC_FORMAT_LATEST};
-
     full_bytes = commits_left = UINT64_MAX;
     reader_pins_pages = false;
     cluster_create_of(&c, *(const uint32_t *)*state);
     primary_id = primary(&c);
     turns(&c, SECOND);
-    assert_int_equal(vxc_replica_propose(c.worlds[primary_id].replica, &upgrade, NULL), 0);
     run_on_keys(VXC_OP_MULTIMAP_PUT, 0, VXC_REMOVAL_ITEMS_PER_ENTRY + 1, 0);
     for (uint64_t key = 0; key < VALUES; key += VALUES_PER_MIB) {
         run_on_keys(VXC_OP_MAP_PUT, key, VALUES_PER_MIB, VALUE_SIZE);

@@ -61,7 +61,6 @@ static void create(const char *voters, const char *standbys)
 {
     cluster_create_of(&c, (uint32_t)strlen(voters));
     settle(&c);
-    commit((struct vxc_command){.op = VXC_OP_UPGRADE, .a = VXC_FORMAT_TOPOLOGY});
     if (primary(&c) != 1) {
         assert_int_equal(vxc_replica_transfer(leader(), 1, NULL), 0);
         turns(&c, SECOND);

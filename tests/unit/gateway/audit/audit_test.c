@@ -99,21 +99,19 @@ static void a_change_is_logged_with_the_address_of_a_client_that_has_left(void *
 
 static void requests_rejected_before_the_raft_log_are_audited(void **state)
 {
-    struct world *w = world_before_migration(state);
+    struct world *w = *state;
     const struct vxc_message set = user_set("shop");
     struct vxc_message clear = message_of(VXC_KIND_MAP_CLEAR);
     struct client c;
 
     w->logger = (struct vxc_logger){.level = VXC_LOG_ERROR, .sink = collect};
     client_open(w, &c);
-    w->replica.member_count = 2;
-    client_expect_error(&c, client_send(&c, &set), VXC_EUNSUPPORTED, "upgrade");
-    w->replica.member_count = 1;
     w->replica.propose_code = VXC_EBUSY;
+    client_expect_error(&c, client_send(&c, &set), VXC_EBUSY, "busy");
     clear.map_clear.map = text("m");
     client_expect_error(&c, client_send(&c, &clear), VXC_EBUSY, "busy");
     client_close(&c);
-    assert_int_equal(logged("what=user_set name=shop result=EUNSUPPORTED index=0 "), 1);
+    assert_int_equal(logged("what=user_set name=shop result=EBUSY index=0 "), 1);
     assert_int_equal(logged("what=map_clear name=m result=EBUSY namespace=\"\" index=0\n"), 1);
 }
 

@@ -451,23 +451,6 @@ static void users_can_be_created_once_the_state_is_migrated(void **state)
     SET_USER(w, "a", {VXC_LEVEL_READ, "*", ""});
 }
 
-static void creating_a_user_requires_all_members_to_be_upgraded(void **state)
-{
-    struct world *w = world_before_migration(state);
-    struct client c;
-
-    w->replica.member_count = 2;
-    client_open(w, &c);
-    client_expect_error(&c, ask_user(&c, "a", NULL, 0, SECRET), VXC_EUNSUPPORTED,
-                        "start or upgrade them first");
-    assert_int_equal(w->replica.proposal_count, 0);
-    w->replica.member_count = 1;
-    SET_USER(w, "a", {VXC_LEVEL_READ, "*", ""});
-    w->replica.member_count = 2; /* who has applied that knows users */
-    SET_USER(w, "b", {VXC_LEVEL_READ, "*", ""});
-    client_close(&c);
-}
-
 #define TEST(name) cmocka_unit_test_setup_teardown(name, world_setup, world_teardown)
 
 int main(void)
@@ -487,7 +470,6 @@ int main(void)
         TEST(the_default_client_certificate_may_write_until_a_user_of_its_name_exists),
         TEST(a_revoked_certificate_is_denied_even_with_a_valid_token),
         TEST(users_can_be_created_once_the_state_is_migrated),
-        TEST(creating_a_user_requires_all_members_to_be_upgraded),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

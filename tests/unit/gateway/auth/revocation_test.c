@@ -588,40 +588,6 @@ static void revoking_a_key_denies_every_certificate_with_that_key(void **state)
     client_close(&admin);
 }
 
-static void a_mixed_cluster_rejects_user_changes_that_need_format_3(void **state)
-{
-    struct world *w = *state;
-    const struct granted monitor = {VXC_LEVEL_MONITOR, "*", ""};
-    struct client admin, other;
-
-    enter(w, &admin, "", "");
-    enter(w, &other, "", "");
-    (void)ask_user(&other, "client.vxc.internal", NULL, 0, SECRET); /* still in the log */
-    client_expect_error(&admin,
-                        send_change(&admin, VXC_KIND_USER_REMOVE, "client.vxc.internal", NULL),
-                        VXC_EUNSUPPORTED, "vxc user set");
-    client_expect_error(&admin, send_change(&admin, VXC_KIND_USER_SET, "a", "*.a"),
-                        VXC_EUNSUPPORTED, "format 3");
-    client_expect_error(&admin, ask_user(&admin, "a", &monitor, 1, SECRET), VXC_EUNSUPPORTED,
-                        "format 3");
-    change(&admin, VXC_KIND_USER_SET, "a", "b");
-    change(&admin, VXC_KIND_USER_REMOVE, "a", NULL);
-    client_close(&admin);
-    client_close(&other);
-}
-
-static void a_mixed_version_cluster_refuses_to_unassign_the_default_client_certificate(void **state)
-{
-    struct client admin;
-
-    enter(*state, &admin, "", "");
-    change(&admin, VXC_KIND_USER_SET, "owner", "client.vxc.internal");
-    client_expect_error(&admin, send_change(&admin, VXC_KIND_USER_SET, "owner", "another"),
-                        VXC_EUNSUPPORTED, "implicit write access");
-    change(&admin, VXC_KIND_USER_SET, "owner", "client.vxc.internal");
-    client_close(&admin);
-}
-
 /* ---- denied connections ---- */
 
 static void a_denied_connection_is_closed_after_a_second(void **state)
@@ -643,19 +609,6 @@ static void a_denied_connection_is_closed_after_a_second(void **state)
     client_close(&renewed);
 }
 
-static int setup_format_1(void **state)
-{
-    struct world *w;
-
-    fixture_format = VXC_FORMAT_LISTS;
-    assert_int_equal(world_setup(state), 0);
-    fixture_format = VXC_FORMAT_LATEST;
-    w = *state;
-    assert_int_equal(w->replica.proposal_count, 1); /* the upgrade, which is lost */
-    vxc_buffer_free(&w->replica.proposals[--w->replica.proposal_count].command);
-    return 0;
-}
-
 #define TEST(name) cmocka_unit_test_setup_teardown(name, world_setup, world_teardown)
 
 int main(void)
@@ -667,8 +620,6 @@ int main(void)
         TEST(a_pending_read_is_not_answered_after_a_revocation),
         TEST(no_event_follows_a_revocation_in_the_same_turn),
         TEST(a_session_resumes_only_with_permission_for_all_it_owns),
-        cmocka_unit_test_setup_teardown(a_session_resumes_only_with_permission_for_all_it_owns,
-                                        setup_format_1, world_teardown),
         TEST(repeated_resumes_do_not_recheck_permissions_on_all_that_a_session_owns),
         TEST(rejected_resumes_do_not_keep_a_lock_holders_session_alive),
         TEST(a_user_update_that_keeps_read_permission_loses_no_watch_event),
@@ -680,11 +631,6 @@ int main(void)
         TEST(removing_a_user_gives_its_certificate_no_other_identity),
         TEST(assigning_a_certificate_name_to_a_user_closes_connections_using_that_name),
         TEST(revoking_a_key_denies_every_certificate_with_that_key),
-        cmocka_unit_test_setup_teardown(a_mixed_cluster_rejects_user_changes_that_need_format_3,
-                                        setup_format_1, world_teardown),
-        cmocka_unit_test_setup_teardown(
-            a_mixed_version_cluster_refuses_to_unassign_the_default_client_certificate,
-            setup_format_1, world_teardown),
         TEST(a_denied_connection_is_closed_after_a_second),
     };
 

@@ -60,6 +60,25 @@ static uint64_t say_hello_with_limit(struct client *c, uint32_t max_staleness_ms
     return m.hello_reply.epoch;
 }
 
+static void a_follower_answers_stale_reads_only_after_its_state_has_migrated(void **state)
+{
+    const uint8_t stale = VXC_FRAME_REQUEST | VXC_FRAME_STALE;
+    struct world *w = world_before_migration(state);
+    const struct vxc_message get = get_of("k");
+    struct vxc_message m = message_of(VXC_KIND_MEMBER_LIST);
+    struct client c;
+
+    world_follow(w, 2);
+    client_open(w, &c);
+    client_expect(&c, client_send_flags(&c, stale, &m), VXC_KIND_PAGE_REPLY, &m);
+    for (unsigned format = 2; format <= VXC_FORMAT_SERVED_MIN; format++) {
+        client_expect_error(&c, client_send_flags(&c, stale, &get), VXC_EBUSY, "migrated");
+        (void)fixture_run(&w->state, &(struct vxc_command){.op = VXC_OP_UPGRADE, .a = format});
+    }
+    expect_read(&c, client_send_flags(&c, stale, &get), NULL);
+    client_close(&c);
+}
+
 static void a_stale_read_beyond_the_lag_limit_becomes_linearizable(void **state)
 {
     const uint8_t stale = VXC_FRAME_REQUEST | VXC_FRAME_STALE;
@@ -259,6 +278,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_step_down_rejects_pending_reads_and_names_the_new_primary),
         TEST(stale_reads_are_answered_by_any_node_with_the_applied_index),
+        TEST(a_follower_answers_stale_reads_only_after_its_state_has_migrated),
         TEST(a_stale_read_beyond_the_lag_limit_becomes_linearizable),
         TEST(a_connection_is_closed_when_the_epoch_changes),
         TEST(a_read_needs_a_new_quorum_round_after_the_replica_object_is_replaced),

@@ -118,18 +118,6 @@ static void a_disconnected_session_keeps_its_process_info(void **state)
     client_close(&viewer);
 }
 
-static void a_session_has_no_process_info_in_an_older_format(void **state)
-{
-    struct world *w = world_before_migration(state);
-    struct client app;
-
-    enter_as(w, &app, "", "shop.jar");
-    const uint64_t session = client_open_session(&app).session;
-
-    assert_int_equal(vxc_session_client_process(vxc_session_find(w->state.fsm, session)).size, 0);
-    client_close(&app);
-}
-
 /* ---- connections ---- */
 
 static struct vxc_msg_page_reply connections(struct client *c, uint8_t order, uint32_t limit)
@@ -600,27 +588,12 @@ static void a_write_can_keep_the_expiry_time(void **state)
     client_close(&c);
 }
 
-static void keeping_a_ttl_is_refused_in_an_older_format(void **state)
-{
-    struct world *w = world_before_migration(state);
-    const struct vxc_message m = put_with_ttl("k", KEEP_TTL);
-    struct client c;
-
-    enter(w, &c, "", "");
-    const uint32_t id = client_send(&c, &m);
-
-    world_commit(w);
-    client_expect_error(&c, id, VXC_EINVAL, "needs state format 7");
-    client_close(&c);
-}
-
 #define TEST(name) cmocka_unit_test_setup_teardown(name, world_setup, world_teardown)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_disconnected_session_keeps_its_process_info),
-        TEST(a_session_has_no_process_info_in_an_older_format),
         TEST(connections_are_sorted_by_their_current_rate),
         TEST(connections_are_sorted_by_bytes),
         TEST(a_long_program_name_is_truncated),
@@ -633,7 +606,6 @@ int main(void)
         TEST(every_list_takes_a_prefix),
         TEST(a_prefix_scan_reads_a_bounded_number_of_rows_per_page),
         TEST(a_write_can_keep_the_expiry_time),
-        TEST(keeping_a_ttl_is_refused_in_an_older_format),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -188,31 +188,11 @@ a_fenced_write_may_wrap_only_a_data_write_and_is_classified_like_that_write(void
             assert_int_equal(c.op, vxc_message_op(kind));
             assert_int_equal(c.fence.token, 1);
             assert_int_equal(vxc_write_class_of(&c), vxc_op_info(c.op)->write_class);
-            /* The gateway checks only the format of the fence. */
-            assert_true(vxc_op_info(c.op)->format <= VXC_FORMAT_FENCES);
         }
     }
     m = plain(VXC_KIND_FENCED_WRITE);
     m.fenced_write.token = 0;
     assert_int_equal(vxc_route_to_command(&m, NULL, &c, &text), VXC_EINVAL);
-}
-
-static void the_required_state_format_is_checked_for_operations_inside_a_transaction(void **state)
-{
-    struct vxc_message m = vxc_message_of(VXC_KIND_TRANSACTION);
-    const uint8_t on_lock[] = {VXC_KIND_COMPARE, 0, 2, 0, 0, 0, VXC_KIND_LOCK_GET, 0};
-    uint8_t raw[2][6];
-
-    (void)state;
-    m.transaction.then_operations = list_of(VXC_KIND_MAP_PUT, raw[0]);
-    assert_null(vxc_route_state_format_error(&m, VXC_FORMAT_LISTS));
-    m.transaction.else_operations = list_of(VXC_KIND_LIMIT_SET, raw[1]);
-    assert_non_null(strstr(vxc_route_state_format_error(&m, VXC_FORMAT_DELTAS), "state format 3"));
-    assert_null(vxc_route_state_format_error(&m, VXC_FORMAT_ACCESS));
-    m.transaction.compares = (struct vxc_list){1, vxc_slice(on_lock, sizeof on_lock)};
-    assert_non_null(
-        strstr(vxc_route_state_format_error(&m, VXC_FORMAT_FENCES - 1), "state format 6"));
-    assert_null(vxc_route_state_format_error(&m, VXC_FORMAT_FENCES));
 }
 
 static enum vxc_write_class class_of_sync(const struct vxc_sync_operation *operations, size_t count)
@@ -259,7 +239,6 @@ int main(void)
         cmocka_unit_test(transactions_take_data_operations_only),
         cmocka_unit_test(
             a_fenced_write_may_wrap_only_a_data_write_and_is_classified_like_that_write),
-        cmocka_unit_test(the_required_state_format_is_checked_for_operations_inside_a_transaction),
         cmocka_unit_test(a_state_sync_that_only_deletes_is_allowed_on_a_full_disk),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

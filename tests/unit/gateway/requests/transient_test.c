@@ -107,20 +107,6 @@ static void a_client_without_the_feature_creates_permanent_objects(void **state)
     client_close(&c);
 }
 
-static void the_transient_flag_is_set_only_after_the_format_migration(void **state)
-{
-    struct world *w = world_before_migration(state);
-    struct client c;
-
-    assert_int_equal(connect_with(w, &c, TRANSIENT), 0);
-    for (unsigned format = VXC_FORMAT_TRANSIENT - 1; format <= VXC_FORMAT_TRANSIENT; format++) {
-        (void)fixture_run(&w->state, &(struct vxc_command){.op = VXC_OP_UPGRADE, .a = format});
-        assert_int_equal(is_transient(&c, message_of(VXC_KIND_MAP_PUT)),
-                         format == VXC_FORMAT_TRANSIENT);
-    }
-    client_close(&c);
-}
-
 #define TEST(name) cmocka_unit_test_setup_teardown(name, world_setup, world_teardown)
 
 int main(void)
@@ -129,7 +115,6 @@ int main(void)
         TEST(only_writes_that_can_create_an_object_get_the_transient_flag),
         TEST(the_transient_flag_preserves_other_command_flags),
         TEST(a_client_without_the_feature_creates_permanent_objects),
-        TEST(the_transient_flag_is_set_only_after_the_format_migration),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -219,7 +219,7 @@ static void an_expiry_without_disk_space_is_proposed_again(void **state)
 
 /* ---- the grace period ---- */
 
-static void a_stalled_write_extends_the_grace_period_only_for_older_clients(void **state)
+static void a_stalled_write_extends_the_grace_period_only_for_clients_without_parking(void **state)
 {
     struct world *w = *state;
     struct client released, current;
@@ -518,34 +518,6 @@ failing_to_flag_a_disconnected_node_on_a_full_disk_does_not_delay_its_expiry(voi
     assert_false(is_alive(w, session));
 }
 
-static void
-a_state_format_upgrade_is_announced_to_clients_and_applies_to_open_sessions(void **state)
-{
-    enum { MEMBERS = 4, UPGRADE_RETRY_MS = 5000 };
-    struct world *w = world_before_migration(state);
-    struct client holder, idle;
-    struct vxc_message m;
-    uint64_t session = open_holder(w, &holder);
-
-    client_close(&holder);
-    pass(w, GRACE_MS + 100);
-    assert_false(is_alive(w, session));
-    session = open_holder(w, &holder);
-    greet(w, &idle, MEMBERS | SHARED_LOCKS);
-    client_expect(&idle, send_empty(&idle, VXC_KIND_MEMBER_LIST), VXC_KIND_PAGE_REPLY, &m);
-    pass(w, UPGRADE_RETRY_MS);
-    client_expect_nothing(&idle);
-    world_commit(w);
-    client_close(&holder);
-    for (int i = 0; i < 2; i++) { /* the withdrawal, and the end of the grace period */
-        pass(w, GRACE_MS);
-        assert_int_equal(registrations_of(w, session), 0);
-    }
-    client_expect(&idle, 0, VXC_KIND_HELLO_REPLY, &m);
-    assert_int_equal(m.hello_reply.features, MEMBERS | SHARED_LOCKS);
-    client_close(&idle);
-}
-
 /* ---- deliberate closes ---- */
 
 static void a_stopping_node_starts_no_grace_period(void **state)
@@ -663,7 +635,7 @@ int main(void)
         TEST(a_deposed_primary_only_redirects),
         TEST(a_ping_is_not_answered_while_the_session_expiry_is_in_flight),
         TEST(an_expiry_without_disk_space_is_proposed_again),
-        TEST(a_stalled_write_extends_the_grace_period_only_for_older_clients),
+        TEST(a_stalled_write_extends_the_grace_period_only_for_clients_without_parking),
         TEST(a_delayed_resume_does_not_displace_a_newer_connection),
         TEST(a_resume_from_an_earlier_term_is_refused),
         TEST(a_disconnected_lock_holder_loses_its_registrations_early_but_keeps_its_lease),
@@ -674,7 +646,6 @@ int main(void)
         TEST(flagging_a_node_as_disconnected_preserves_an_in_flight_node_info_update),
         TEST(a_node_is_flagged_as_disconnected_in_its_own_namespace_not_the_sessions),
         TEST(failing_to_flag_a_disconnected_node_on_a_full_disk_does_not_delay_its_expiry),
-        TEST(a_state_format_upgrade_is_announced_to_clients_and_applies_to_open_sessions),
         TEST(a_stopping_node_starts_no_grace_period),
         TEST(a_step_down_is_announced_before_its_redirects),
         TEST(a_retry_on_a_full_disk_gets_busy_if_the_earlier_attempt_may_take_effect),

@@ -147,22 +147,6 @@ static void a_starting_node_waits_for_expired_nodes_to_rejoin_before_ephemeral_c
     client_close(&fresh);
 }
 
-static void node_start_is_rejected_before_state_format_5(void **state)
-{
-    struct world *w;
-    struct client c;
-
-    assert_int_equal(world_teardown(state), 0);
-    fixture_format = VXC_FORMAT_SITES;
-    assert_int_equal(world_setup(state), 0);
-    fixture_format = VXC_FORMAT_LATEST;
-    w = *state;
-    vxc_buffer_free(&w->replica.proposals[--w->replica.proposal_count].command); /* the upgrade */
-    (void)connect_node(w, &c);
-    client_expect_error(&c, send_start(&c, "n"), VXC_EUNSUPPORTED, "state format 5");
-    client_close(&c);
-}
-
 #define TEST(name) cmocka_unit_test_setup_teardown(name, world_setup, world_teardown)
 
 int main(void)
@@ -171,7 +155,6 @@ int main(void)
         TEST(a_starting_node_waits_until_an_existing_node_proves_alive),
         TEST(a_starting_node_waits_until_dead_nodes_have_expired),
         TEST(a_starting_node_waits_for_expired_nodes_to_rejoin_before_ephemeral_cleanup),
-        TEST(node_start_is_rejected_before_state_format_5),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

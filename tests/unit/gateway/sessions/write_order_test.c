@@ -117,31 +117,6 @@ static void a_client_without_the_ordering_feature_may_retry_in_any_order(void **
     client_close(&c);
 }
 
-static void write_order_is_enforced_once_the_client_is_notified_of_the_format_upgrade(void **state)
-{
-    struct world *w = world_before_migration(state);
-    struct vxc_message m = message_of(VXC_KIND_MEMBER_LIST);
-    struct client c;
-
-    assert_int_equal(open_session(w, &c, MEMBERS | SHARED_LOCKS | ORDER), MEMBERS);
-    client_expect(&c, client_send(&c, &m), VXC_KIND_PAGE_REPLY, &m);
-    for (unsigned format = VXC_FORMAT_SHARED_LOCKS; format <= VXC_FORMAT_ORDER; format++) {
-        expect_rejection(&c, 10 * format, 0, VXC_EBUSY);
-        expect_success(&c, put(&c, 10 * format + 1, 0));
-        (void)fixture_run(&w->state, &(struct vxc_command){.op = VXC_OP_UPGRADE, .a = format});
-        w->now_ms += 100;
-        (void)vxc_gateway_turn(w->gateway);
-        world_settle(w);
-        client_expect(&c, 0, VXC_KIND_HELLO_REPLY, &m);
-        assert_int_equal(m.hello_reply.features,
-                         MEMBERS | SHARED_LOCKS | (format == VXC_FORMAT_ORDER ? ORDER : 0));
-        client_expect(&c, 0, VXC_KIND_PAGE_REPLY, &m);
-    }
-    expect_rejection(&c, 100, 0, VXC_EBUSY);
-    client_expect_error(&c, put(&c, 101, 0), VXC_EBUSY, "an earlier write");
-    client_close(&c);
-}
-
 #define TEST(name) cmocka_unit_test_setup_teardown(name, world_setup, world_teardown)
 
 int main(void)
@@ -151,7 +126,6 @@ int main(void)
         TEST(a_full_reply_cache_rejects_writes_until_the_client_retries_in_order),
         TEST(a_rejected_write_is_not_executed_after_a_later_one),
         TEST(a_client_without_the_ordering_feature_may_retry_in_any_order),
-        TEST(write_order_is_enforced_once_the_client_is_notified_of_the_format_upgrade),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

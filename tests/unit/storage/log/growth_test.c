@@ -161,7 +161,7 @@ static void segments_that_fill_slowly_stay_small(void **state)
 /* Returns the largest entry that the log then promises to store. */
 static uint64_t grow(void)
 {
-    vxc_log_grow_segments(f.log, VXC_LOG_SEGMENT_SIZE_MIN);
+    vxc_log_grow_segments(f.log);
     for (const time_t start_s = test_now_s(); vxc_log_space(f.log).can_grow;
          test_check_hang(start_s)) {
         turn();

@@ -72,7 +72,6 @@ static void begin(struct cluster *c, uint64_t retention_bytes, const char *site)
         c->worlds[id].on_image_wanted = count_image;
         start_node(c, id);
     }
-    command(c, (struct vxc_command){.op = VXC_OP_UPGRADE, .a = VXC_FORMAT_LATEST});
     assert_int_equal(
         vxc_replica_add_standby(c->worlds[primary(c)].replica, STANDBY, &write.proposal, &err), 0);
     wait_for(c, &write, 0);
