@@ -11,8 +11,7 @@
 #include <stdarg.h>
 #include <stdbool.h>
 
-/* The field that holds a user's key in an error text. vxc debug removes what follows it. Write
- * "key " before it, because the vxc debug of earlier releases searches for that instead. */
+/* The field that holds a user's key in an error text. vxc debug removes what follows it. */
 #define VXC_ERROR_KEY_FIELD "raw="
 
 /* Sets the code and message, and returns the code. err may be NULL. */

@@ -11,8 +11,6 @@
 #include "storage/state/lmdb/lock_guard.h"
 #include "storage/state/store/store.h"
 
-#include <sys/file.h>
-
 enum { FIRST_PROCESS_ID = 1 };
 
 struct vxc_lmdb_lock {
@@ -45,17 +43,6 @@ void vxc_lmdb_lock_close(struct vxc_lmdb_lock *lock)
         (void)close(lock->fd); /* unwritten, so errors do not matter */
         vxc_free(lock);
     }
-}
-
-/* Java can neither take nor test flock(), the only lock that vxcd 0.2.0 and older hold on
- * DATA/lock. Such a node is detected by its lock on DATA/state/lock.mdb. */
-int flock(int fd, int operation)
-{
-    const int state = vxc_host_open(fd, "../state/lock.mdb", 0);
-    const int rc = state < 0 ? 0 : vxc_host_lock(state, FIRST_PROCESS_ID, 0, HOST_LOCK_TEST);
-
-    (void)vxc_host_close(state); /* unwritten or not open, so errors do not matter */
-    return vxc_host_result(rc == -EAGAIN ? rc : 0);
 }
 
 /* ---- no-ops: no other process holds a mutex, and a full disk raises no SIGBUS ---- */

@@ -7,7 +7,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
-#include <signal.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -22,7 +21,7 @@ int vxc_log_open_for_device(int dir_fd, const char *name, int flags, int *fd)
     const int rv = vxc_disk_open_direct(dir_fd, name, O_RDWR | flags, fd);
 
     if (rv == 0) {
-        /* on failure, has_write_from_old_release() is the fallback */
+        /* LMDB needs record locks too, so a file system without them cannot hold a node. */
         (void)fcntl(*fd, F_OFD_SETLK, &shared);
     }
     return rv;
@@ -35,37 +34,6 @@ static bool is_locked(int fd)
     return fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
 }
 
-/* The kernel refuses a read lease on a file that is open for writing. False if this user cannot
- * take leases on it. */
-static bool is_open_for_writing(int fd)
-{
-    /* A concurrent open() signals the lease holder. Unlike SIGIO, SIGURG is ignored by default. */
-    if (fcntl(fd, F_SETSIG, SIGURG) != 0) {
-        return false;
-    }
-    if (fcntl(fd, F_SETLEASE, F_RDLCK) != 0) {
-        return errno == EAGAIN;
-    }
-    (void)fcntl(fd, F_SETLEASE, F_UNLCK); /* closing the file also releases it */
-    return false;
-}
-
-/* Detects a pending write of a release up to 0.2.0, which takes no lock: the segment is still open
- * for writing. An idle child process that inherited the descriptor, or a network file system that
- * refuses all leases, looks the same, but then the base record, which io_uring never writes, also
- * appears open for writing. */
-static bool has_write_from_old_release(int dir_fd, int segment)
-{
-    const int base =
-        is_open_for_writing(segment) ? openat(dir_fd, "base-a", O_RDONLY | O_CLOEXEC) : -1;
-    const bool pending = base >= 0 && !is_open_for_writing(base);
-
-    if (base >= 0) {
-        (void)close(base); /* read-only */
-    }
-    return pending;
-}
-
 static int await_writes_to_file(int dir_fd, const char *name, void *data,
                                 vxc_log_pending_cb *on_wait)
 {
@@ -75,8 +43,7 @@ static int await_writes_to_file(int dir_fd, const char *name, void *data,
     if (fd < 0) {
         return errno == ENOENT ? 0 : vxc_error_from_errno(errno);
     }
-    for (uint64_t waited_ms = 0; is_locked(fd) || has_write_from_old_release(dir_fd, fd);
-         waited_ms += POLL_MS) {
+    for (uint64_t waited_ms = 0; is_locked(fd); waited_ms += POLL_MS) {
         if (!on_wait(data, name, waited_ms == REPORT_MS)) {
             rv = VXC_ECANCELED;
             break;

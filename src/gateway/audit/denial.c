@@ -238,8 +238,8 @@ void vxc_audit_denied(struct vxc_caller *caller, const struct vxc_message *m,
 }
 
 /* Before disclosing its token to a learned address, a client checks the cluster id with an
- * anonymous hello. Clients before 0.3.0 do not flag that probe, so only the primary audits it, and
- * only if no other hello follows. */
+ * anonymous hello. A client need not flag that probe, so only the primary audits an anonymous
+ * hello, and only if no other follows. */
 void vxc_audit_hello(struct vxc_caller *caller, const struct vxc_message *m)
 {
     const bool is_anonymous = m->hello.token.size == 0 && m->hello.namespace_name.size == 0 &&

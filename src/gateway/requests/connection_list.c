@@ -40,7 +40,7 @@ void vxc_connection_stats_on_hello(struct vxc_connection_stats *stats, const str
                                    const struct vxc_msg_hello *hello)
 {
     const struct vxc_slice name = truncate_client_text(hello->client_name);
-    /* Clients before 0.5.0 report no process. */
+    /* The process is optional. */
     const struct vxc_process process = {
         .program = hello->program.size > 0 ? truncate_client_text(hello->program) : name,
         .host = hello->host.size > 0 ? truncate_client_text(hello->host) : peer_host(conn),

@@ -16,7 +16,7 @@ static bool is_answered_by_any_node(uint16_t kind, uint8_t flags)
            ((flags & VXC_FRAME_STALE) != 0 && kind >= VXC_KIND_ERROR_REPLY);
 }
 
-/* A pong renews the client's lease, so a deposed primary must not send one. Clients before 0.3.0
+/* A pong renews the client's lease, so a deposed primary must not send one. A client may
  * also renew on member list and snapshot responses. */
 static bool needs_read_index_round(const struct vxc_caller *caller, uint16_t kind, uint8_t flags)
 {

@@ -589,7 +589,7 @@ void vxc_caller_drain(struct vxc_caller *caller)
 /* ---- proposals and results ---- */
 
 /* In a session, a refusal waits for a ReadIndex round. A deposed primary does not know whether a
- * retried write has been applied, and clients before 0.3.0 renew their lease with any response. */
+ * retried write has been applied, and a client may renew its lease with any response. */
 void vxc_pending_refuse(struct vxc_pending_request *r, int code, const char *text)
 {
     int rv = 0;

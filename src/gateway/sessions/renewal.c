@@ -80,7 +80,7 @@ static bool is_silence_caused_by_server(struct vxc_caller *c, uint64_t now_ms)
 {
     const uint64_t before = c->contact.acknowledged_bytes;
 
-    /* Older clients send nothing while they wait for a pong. */
+    /* A client without VXC_FEATURE_RENEWALS sends nothing while it waits for a pong. */
     if (vxc_conn_is_reading(c->conn) && (accepts_renewals(c) || !output_is_full(c))) {
         return false;
     }

@@ -164,9 +164,8 @@ static long read_holder_pid(int fd)
     return pread(fd, text, sizeof text - 1, 0) > 0 ? strtol(text, NULL, 10) : 0;
 }
 
-/* Takes both flock() and a record lock, which do not exclude each other. Releases up to 0.2.0 use
- * only flock(), and Java has only record locks. On a file system without record locks, flock() is
- * enough. */
+/* Takes both flock() and a record lock, which do not exclude each other, so that no process that
+ * uses either can share the directory. The portable node can take only the record lock. */
 static bool try_lock(int fd)
 {
     const struct flock byte = {

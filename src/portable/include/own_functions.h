@@ -9,7 +9,7 @@
 
 /* clang-format off */
 OWN(access) OWN(clock_gettime) OWN(close) OWN(closedir) OWN(dirfd) OWN(eventfd) OWN(eventfd_read)
-OWN(eventfd_write) OWN(faccessat) OWN(fcntl) OWN(fdatasync) OWN(fdopendir) OWN(flock) OWN(fstat)
+OWN(eventfd_write) OWN(faccessat) OWN(fcntl) OWN(fdatasync) OWN(fdopendir) OWN(fstat)
 OWN(fstatat) OWN(fstatvfs) OWN(fsync) OWN(ftruncate) OWN(getpid) OWN(lseek) OWN(lstat) OWN(memcmp)
 OWN(mkdir) OWN(mmap) OWN(munmap) OWN(nanosleep) OWN(open) OWN(openat) OWN(opendir) OWN(poll)
 OWN(pread) OWN(pthread_cond_broadcast) OWN(pthread_cond_clockwait) OWN(pthread_cond_destroy)

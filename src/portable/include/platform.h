@@ -19,6 +19,7 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/file.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
@@ -63,7 +64,7 @@ enum { SO_ERROR, RLIMIT_NOFILE, RUSAGE_THREAD, SIG_BLOCK, SIG_UNBLOCK, SIG_SETMA
 enum { SEEK_DATA = 3, SEEK_HOLE, S_BLKSIZE = 512, ENODATA = EIO };
 enum { F_RDLCK, F_WRLCK, F_UNLCK };
 enum { F_GETLK = 100, F_SETLK, F_SETLKW, F_OFD_GETLK, F_OFD_SETLK };
-enum { F_DUPFD_CLOEXEC = 200, F_SETLEASE, F_SETSIG, F_SETPIPE_SZ };
+enum { F_DUPFD_CLOEXEC = 200, F_SETSIG, F_SETPIPE_SZ };
 #define CLOCK_BOOTTIME           CLOCK_MONOTONIC
 #define CLOCK_PROCESS_CPUTIME_ID NULL
 #define CLOCK_THREAD_CPUTIME_ID  NULL
@@ -129,6 +130,7 @@ int vxc_portable_ignore(int unused, ...);
 #define freeaddrinfo(...)         IGNORED(__VA_ARGS__)
 #define freeifaddrs(...)          IGNORED(__VA_ARGS__)
 #define gettid()                  IGNORED(0)
+#define flock(...)                IGNORED(__VA_ARGS__) /* Java has only record locks */
 #define madvise(...)              IGNORED(__VA_ARGS__)
 #define malloc_trim(...)          IGNORED(__VA_ARGS__)
 #define posix_fadvise(...)        IGNORED(__VA_ARGS__)

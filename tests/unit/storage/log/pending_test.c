@@ -81,29 +81,12 @@ static void startup_waits_for_a_previous_process_writing_to_a_recycled_segment(v
     assert_current_segment_is_awaited(log);
 }
 
-static void
-startup_waits_for_pending_writes_of_an_older_release_but_not_for_its_children(void **state)
-{
-    struct vxc_log *log = log_open_ok(path, &options);
-    const int base = dup(log->base_pair.fd[0]);
-    int unlocked = openat(log->dir_fd, LOG_SPARE_NAME, O_RDWR | O_CLOEXEC);
-
-    (void)state;
-    vxc_log_close(log);
-    assert_int_equal(vxc_log_await_writes_of_dead_process(path, NULL, NULL, cancel), 0);
-    assert_int_equal(close(base), 0);
-    assert_int_equal(vxc_log_await_writes_of_dead_process(path, NULL, NULL, cancel), VXC_ECANCELED);
-    assert_int_equal(
-        vxc_log_await_writes_of_dead_process(path, NULL, &unlocked, close_when_reported), 0);
-}
-
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
         TEST(startup_waits_for_a_previous_process_writing_to_a_new_or_recovered_segment),
         TEST(startup_waits_for_a_previous_process_writing_to_a_recycled_segment),
-        TEST(startup_waits_for_pending_writes_of_an_older_release_but_not_for_its_children),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
