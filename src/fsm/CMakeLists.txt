@@ -1,7 +1,7 @@
 # The replicated state machine: applies commands, and produces rows, results and events. It depends on neither wire
 # messages nor Raft. Its directories form one library, because sessions and locks depend on each other.
 vxc_layer(fsm
-    SOURCES command.c fsm.c meta.c prefetch.c state.c state_sync.c task.c
+    SOURCES command.c format.c fsm.c meta.c prefetch.c state.c state_sync.c task.c
         cluster/intended_topology.c cluster/member.c cluster/site.c
         events/feed.c events/feed_lists.c events/history.c events/record.c events/ring.c events/rows.c events/topic.c
         events/watch.c events/watch_notify.c events/watch_replay.c
@@ -12,8 +12,10 @@ vxc_layer(fsm
         objects/multimap.c objects/namespace.c objects/namespace_cleanup.c objects/namespace_usage.c
         objects/net_growth.c objects/object.c objects/set.c objects/skip_cache.c objects/transaction.c
         offline/catch_up.c offline/replay.c offline/restore.c offline/sync_commit.c
-        registry/address.c registry/format1_registration.c registry/format1_resync.c registry/node_list.c
-        registry/node_registry.c registry/registration.c registry/registration_resync.c registry/registration_upgrade.c
+        old_formats/deadlines.c old_formats/ephemeral.c old_formats/format1_registration.c
+        old_formats/format1_resync.c old_formats/formats.c old_formats/upgrade.c
+        registry/address.c registry/node_list.c registry/node_registry.c registry/registration.c
+        registry/registration_resync.c
         sessions/access.c sessions/invariant.c sessions/marked_sessions.c sessions/owned.c sessions/query.c
         sessions/reply.c sessions/row.c sessions/session.c
         tenants/limit.c tenants/usage.c tenants/user.c

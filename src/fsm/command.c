@@ -1,6 +1,5 @@
 #include "fsm/command.h"
 
-#include "fsm/format.h"
 
 enum {
     COMMAND_HEAD_SIZE = 2 + 2, /* `op` and `present` */
@@ -20,19 +19,6 @@ enum {
     RESULT_NEXT = 1 << 6,
     RESULT_ALL = (1 << 7) - 1,
 };
-
-const char *vxc_op_format_too_old_text(uint16_t op)
-{
-    switch (op) {
-#define X(NAME, number, text, OBJECT, PERMISSION, EFFECT, SPACE, AUDIT, NEST, format, traits)      \
-    case number:                                                                                   \
-        return (format) > 1 ? text " needs state format " #format VXC_TEXT_FORMAT_REMEDY : NULL;
-#include "base/operation.def"
-#undef X
-    default:
-        return NULL;
-    }
-}
 
 static bool has_nested_lists(uint16_t op)
 {

@@ -24,24 +24,8 @@
 
 /* State formats (docs/reference/format.md). VXC_OP_UPGRADE migrates a state to the latest one. */
 enum {
-    VXC_FORMAT_LISTS = 1,  /* one row per address; events contain full lists */
-    VXC_FORMAT_DELTAS = 2, /* one row per registration; events contain changes */
-    /* monitor grants, wildcard certificate names, revoked keys, tenant limits */
-    VXC_FORMAT_ACCESS = 3,
-    VXC_FORMAT_SITES = 4,        /* sites of members, failovers */
-    VXC_FORMAT_EPHEMERAL = 5,    /* NODE_JOIN can destroy ephemeral objects */
-    VXC_FORMAT_TOPOLOGY = 5,     /* the intended topology */
-    VXC_FORMAT_EXPIRY = 6,       /* expired entries are removed in the background */
-    VXC_FORMAT_SHARED_LOCKS = 6, /* locks can share a session with registrations and writes */
-    VXC_FORMAT_FENCES = 6,       /* writes can be conditional on a lock */
-    VXC_FORMAT_ORDER = 7,        /* a session can require that its writes take effect in order */
-    /* large removals are deferred (mark.h), and each map can lag in expiry separately */
-    VXC_FORMAT_MARKS = 7,
-    VXC_FORMAT_TRANSIENT = 7, /* objects can be destroyed automatically when empty */
-    VXC_FORMAT_PROCESSES = 7, /* a session records the process that opened it */
-    VXC_FORMAT_KEEP_TTL = 7,  /* a write can keep the expiry time of an entry */
     VXC_FORMAT_INITIAL = 1, /* of an empty state, until its first entry migrates it */
-    VXC_FORMAT_SERVED_MIN = 7, /* older formats are only replayed */
+    VXC_FORMAT_SERVED_MIN = 7, /* older formats are only replayed (old_formats/formats.h) */
     VXC_FORMAT_LATEST = 7,
     VXC_FORMAT_LATEST_PEER_VERSION = 8, /* peer protocol of members with the latest format */
 };

@@ -10,7 +10,6 @@
 #include "fsm/expiry/expired_backlog.h"
 #include "fsm/expiry/horizon.h"
 #include "fsm/expiry/mark.h"
-#include "fsm/format.h"
 #include "fsm/inspect/dump.h"
 #include "fsm/memory.h"
 #include "fsm/meta.h"
@@ -267,7 +266,7 @@ static void apply_command(struct vxc_fsm *fsm, const struct vxc_command *command
     if (vxc_op_is_query(command->op)) {
         vxc_result_fail(result, VXC_EINVAL, "a query cannot be applied as a command");
     } else if (!vxc_fsm_has_operation(fsm, command->op)) {
-        vxc_result_fail(result, VXC_EUNSUPPORTED, vxc_op_format_too_old_text(command->op));
+        vxc_result_fail(result, VXC_EUNSUPPORTED, VXC_TEXT_OLD_FORMAT);
     } else if (fsm->namespaces_removed != 0 && adds_to_removed_namespace(fsm, command)) {
         vxc_result_fail(result, VXC_ENOTFOUND,
                         "the namespace of this connection was removed; connect again to create it");
@@ -651,7 +650,7 @@ void vxc_fsm_flush(struct vxc_fsm *fsm, struct vxc_store_meta *meta)
 
 bool vxc_fsm_has_operation(const struct vxc_fsm *fsm, uint16_t op)
 {
-    return fsm->format >= vxc_op_info(op)->format;
+    return fsm->format >= vxc_op_info(op)->format || vxc_old_format_has_operation(fsm->format, op);
 }
 
 unsigned vxc_fsm_format(const struct vxc_fsm *fsm)

@@ -47,6 +47,7 @@
 #include "fsm/command.h"
 #include "fsm/expiry/reclaim.h"
 #include "fsm/fsm.h"
+#include "fsm/old_formats/formats.h"
 #include "fsm/prefetch.h"
 #include "storage/state/table/table.h"
 
@@ -348,7 +349,7 @@ bool vxc_node_registry_is_empty(const struct vxc_fsm *fsm, uint64_t namespace_id
 /* Removes the epoch of a namespace that has no nodes. */
 void vxc_node_registry_drop(struct vxc_fsm *fsm, uint64_t namespace_id);
 
-/* ---- registrations (address.c, registration_upgrade.c) ---- */
+/* ---- registrations (address.c, old_formats/upgrade.c) ---- */
 
 int vxc_address_edit_create(struct vxc_fsm *fsm);
 void vxc_address_edit_free(struct vxc_fsm *fsm);

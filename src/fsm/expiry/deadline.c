@@ -20,7 +20,6 @@
 #include "fsm/expiry/horizon.h"
 #include "fsm/expiry/mark.h"
 #include "fsm/memory.h"
-#include "fsm/objects/lock_row.h"
 #include "fsm/prefetch_step.h"
 
 enum {
@@ -35,7 +34,7 @@ enum {
 
 /* ---- rows ---- */
 
-static void row_key_of(unsigned format, struct vxc_deadline deadline, struct vxc_row_key *key)
+void vxc_deadline_row_key(unsigned format, struct vxc_deadline deadline, struct vxc_row_key *key)
 {
     vxc_row_key_begin(key);
     if (format >= VXC_FORMAT_EXPIRY && deadline.kind == VXC_DEADLINE_LOCK_WAIT) {
@@ -81,7 +80,7 @@ void vxc_deadline_add(struct vxc_fsm *fsm, uint64_t due_ms, enum vxc_deadline_ki
     uint8_t body[sizeof(uint32_t)];
     struct vxc_row_key row;
 
-    row_key_of(fsm->format, (struct vxc_deadline){due_ms, kind, key}, &row);
+    vxc_deadline_row_key(fsm->format, (struct vxc_deadline){due_ms, kind, key}, &row);
     vxc_store_u32(body, (uint32_t)size);
     vxc_table_put(fsm->table, VXC_DB_DEADLINES, vxc_row_key_slice(&row),
                   vxc_slice(body, is_deferrable ? sizeof body : 0), vxc_slice(NULL, 0));
@@ -112,7 +111,7 @@ void vxc_deadline_remove(struct vxc_fsm *fsm, uint64_t due_ms, enum vxc_deadline
 {
     struct vxc_row_key row;
 
-    row_key_of(fsm->format, (struct vxc_deadline){due_ms, kind, key}, &row);
+    vxc_deadline_row_key(fsm->format, (struct vxc_deadline){due_ms, kind, key}, &row);
     remove_row(fsm, vxc_row_key_slice(&row), size);
 }
 
@@ -142,7 +141,7 @@ struct vxc_table_scan *vxc_deadlines_scan_map_at_time(struct vxc_fsm *fsm, uint6
 {
     struct vxc_row_key prefix;
 
-    row_key_of(fsm->format, (struct vxc_deadline){.due_ms = due_ms, .kind = VXC_DEADLINE_MAP_ENTRY},
+    vxc_deadline_row_key(fsm->format, (struct vxc_deadline){.due_ms = due_ms, .kind = VXC_DEADLINE_MAP_ENTRY},
                &prefix);
     vxc_row_key_append_u64(&prefix, map);
     vxc_row_key_append_u64(&prefix, generation);
@@ -206,35 +205,6 @@ void vxc_deadlines_load(struct vxc_fsm *fsm)
         fsm->next_expiry_ms = first_due_ms(fsm, vxc_deadlines_scan(fsm, fsm->stamp_ms + 1));
         vxc_expiry_horizon_load(fsm);
     }
-}
-
-bool vxc_deadlines_migrate_next_waiter(struct vxc_fsm *fsm, struct vxc_row_key *waiter)
-{
-    struct vxc_table_scan *scan = vxc_table_scan_open(
-        fsm->table, VXC_DB_LOCKS, vxc_slice_of_string("w"), vxc_row_key_slice(waiter), true);
-    struct vxc_waiter decoded = {.due_ms = VXC_WAIT_NEVER};
-    struct vxc_slice key, body;
-    const bool found = vxc_table_scan_next(scan, &key, &body);
-
-    if (found) {
-        vxc_row_key_set(waiter, key);
-        if (vxc_waiter_decode(key, body, &decoded) != 0) {
-            vxc_fsm_report_corruption(fsm, VXC_DB_LOCKS, "malformed waiter");
-        }
-    }
-    vxc_table_scan_close(scan);
-    if (decoded.due_ms != VXC_WAIT_NEVER) {
-        const struct vxc_deadline deadline = {decoded.due_ms, VXC_DEADLINE_LOCK_WAIT,
-                                              vxc_row_key_slice(waiter)};
-        struct vxc_row_key row;
-
-        row_key_of(fsm->format, deadline, &row);
-        vxc_table_del(fsm->table, VXC_DB_DEADLINES, vxc_row_key_slice(&row));
-        row_key_of(VXC_FORMAT_EXPIRY, deadline, &row);
-        vxc_table_put(fsm->table, VXC_DB_DEADLINES, vxc_row_key_slice(&row), vxc_slice(NULL, 0),
-                      vxc_slice(NULL, 0));
-    }
-    return found;
 }
 
 /* ---- reaping ---- */
@@ -318,9 +288,7 @@ void vxc_deadlines_apply_expire(struct vxc_fsm *fsm, const struct vxc_command *c
 
 /* ---- obsolete deadlines ---- */
 
-/* Checks up to `count` deadlines after *last, which is empty at the start and the end. Removes at
- * most `removals_max` obsolete ones and returns their number. */
-static uint32_t sweep_obsolete_deadlines(struct vxc_fsm *fsm, struct vxc_row_key *last,
+uint32_t vxc_deadlines_sweep(struct vxc_fsm *fsm, struct vxc_row_key *last,
                                          uint32_t count, uint32_t removals_max)
 {
     struct vxc_table_scan *scan = vxc_table_scan_open(
@@ -344,26 +312,6 @@ static uint32_t sweep_obsolete_deadlines(struct vxc_fsm *fsm, struct vxc_row_key
     }
     vxc_table_scan_close(scan);
     return removed;
-}
-
-/* Key of the `cluster` row that stores the sweep position; an empty body means the start. */
-static struct vxc_slice sweep_position_key(void)
-{
-    return vxc_slice_of_string("d");
-}
-
-void vxc_deadlines_sweep_obsolete(struct vxc_fsm *fsm, uint32_t count)
-{
-    struct vxc_row_key last = {0};
-    struct vxc_slice body;
-
-    if (vxc_table_get(fsm->table, VXC_DB_CLUSTER, sweep_position_key(), &body) == 0 &&
-        body.size != 0 && body.size <= sizeof last.data) {
-        vxc_row_key_set(&last, body);
-    }
-    (void)sweep_obsolete_deadlines(fsm, &last, count, UINT32_MAX);
-    vxc_table_put(fsm->table, VXC_DB_CLUSTER, sweep_position_key(), vxc_row_key_slice(&last),
-                  vxc_slice(NULL, 0));
 }
 
 /* The DEADLINES mark reuses two fields. `version` is the cluster time since which it has waited for
@@ -398,7 +346,7 @@ bool vxc_deadlines_reclaim(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t 
     struct vxc_row_key last;
 
     vxc_row_key_set(&last, mark->cursor);
-    const uint64_t removed = sweep_obsolete_deadlines(
+    const uint64_t removed = vxc_deadlines_sweep(
         fsm, &last, VXC_MARK_STEP_ITEMS * SWEEP_ROWS_PER_ITEM, VXC_MARK_STEP_ITEMS);
 
     *items += VXC_MARK_STEP_ITEMS;
@@ -411,17 +359,6 @@ bool vxc_deadlines_reclaim(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t 
     mark->id = 0;
     mark->version = fsm->stamp_ms;
     return mark->rows == 0;
-}
-
-void vxc_deadlines_migrate_to_format_7(struct vxc_fsm *fsm)
-{
-    struct vxc_slice body;
-
-    if (vxc_table_get(fsm->table, VXC_DB_CLUSTER, sweep_position_key(), &body) == 0) {
-        vxc_table_del(fsm->table, VXC_DB_CLUSTER, sweep_position_key());
-    }
-    fsm->is_counted_to_horizon = false;
-    vxc_deadlines_mark_obsolete(fsm, fsm->deadline_count);
 }
 
 /* ---- prefetching ---- */

@@ -12,6 +12,7 @@ struct vxc_deadline {
     struct vxc_slice row; /* key of the map entry or waiter; borrowed from the deadline's key */
 };
 
+void vxc_deadline_row_key(unsigned format, struct vxc_deadline deadline, struct vxc_row_key *key);
 /* False if the key is malformed. */
 bool vxc_deadline_decode(struct vxc_slice key, struct vxc_deadline *deadline);
 /* Like vxc_deadline_decode(), but reports a malformed key as corruption. */
@@ -27,9 +28,6 @@ struct vxc_table_scan *vxc_deadlines_scan_map_at_time(struct vxc_fsm *fsm, uint6
 /* Finds the earliest deadlines, at startup or after migrating to format 6. */
 void vxc_deadlines_load(struct vxc_fsm *fsm);
 
-/* Migrates the deadline of the next waiter after *waiter (initially empty) to format 6. False if
- * none remains. */
-bool vxc_deadlines_migrate_next_waiter(struct vxc_fsm *fsm, struct vxc_row_key *waiter);
 
 /* Called at the start of a log entry: advances fsm->time_ms toward fsm->stamp_ms, and processes the
  * deadlines that are due. */
@@ -38,9 +36,10 @@ void vxc_deadlines_reap(struct vxc_fsm *fsm, uint8_t entry_flags);
 void vxc_deadlines_apply_expire(struct vxc_fsm *fsm, const struct vxc_command *command,
                                 struct vxc_result *result);
 
-/* Before format 7: checks the next `count` deadlines, in rotation, and removes the obsolete ones,
- * whose maps were cleared or destroyed. */
-void vxc_deadlines_sweep_obsolete(struct vxc_fsm *fsm, uint32_t count);
+/* Checks up to `count` deadlines after *last, which is empty at the start and the end. Removes at
+ * most `removals_max` obsolete ones, whose maps were cleared or destroyed. Returns their number. */
+uint32_t vxc_deadlines_sweep(struct vxc_fsm *fsm, struct vxc_row_key *last, uint32_t count,
+                             uint32_t removals_max);
 
 /* From format 7 on: records in a mark that up to `rows` deadlines belong to cleared or destroyed
  * maps. A sweep of all deadlines removes them. */
@@ -48,6 +47,5 @@ void vxc_deadlines_mark_obsolete(struct vxc_fsm *fsm, uint64_t rows);
 /* A sweep reads all deadlines. If few are obsolete, it is delayed in proportion to their total. */
 struct vxc_mark;
 bool vxc_deadlines_sweep_is_due(const struct vxc_fsm *fsm, const struct vxc_mark *mark);
-void vxc_deadlines_migrate_to_format_7(struct vxc_fsm *fsm);
 
 #endif

@@ -6,6 +6,11 @@
 
 #include "fsm/state.h"
 
+static inline bool vxc_ephemeral_is_prefix(struct vxc_slice pattern)
+{
+    return pattern.data[pattern.size - 1] == '*';
+}
+
 /* Validates a pattern list. Returns 0, or an error code with a static message in *text. */
 int vxc_ephemeral_check_patterns(struct vxc_slice patterns, const char **text);
 
@@ -15,5 +20,8 @@ int vxc_ephemeral_check_patterns(struct vxc_slice patterns, const char **text);
  * removes later count as one. */
 void vxc_ephemeral_destroy(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice patterns,
                            struct vxc_result *result);
+/* The same in formats 5 and 6 (old_formats/ephemeral.c). `items` follows the head of the list. */
+void vxc_ephemeral_destroy_one_by_one(struct vxc_fsm *fsm, uint64_t namespace_id,
+                                      struct vxc_slice items, struct vxc_result *result);
 
 #endif

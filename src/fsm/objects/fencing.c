@@ -1,6 +1,5 @@
 #include "fsm/objects/fencing.h"
 
-#include "fsm/format.h"
 #include "fsm/objects/lock_row.h"
 
 bool vxc_lock_fence_holds(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_lock_fence fence)
@@ -17,7 +16,7 @@ bool vxc_lock_fence_check(struct vxc_fsm *fsm, const struct vxc_command *command
                           struct vxc_result *result)
 {
     if (fsm->format < VXC_FORMAT_FENCES) {
-        vxc_result_fail(result, VXC_EUNSUPPORTED, vxc_op_format_too_old_text(VXC_OP_FENCED_WRITE));
+        vxc_result_fail(result, VXC_EUNSUPPORTED, VXC_TEXT_OLD_FORMAT);
         return false;
     }
     if (!vxc_lock_fence_holds(fsm, command->namespace_id, command->fence)) {

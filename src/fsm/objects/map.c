@@ -18,7 +18,6 @@
 #include "base/check.h"
 #include "base/planted.h"
 #include "fsm/expiry/horizon.h"
-#include "fsm/format.h"
 #include "fsm/objects/skip_cache.h"
 
 static uint64_t entry_size(struct vxc_slice key, struct vxc_slice value)
@@ -66,7 +65,7 @@ bool vxc_map_check_ttl(const struct vxc_fsm *fsm, int64_t ttl_ms, struct vxc_res
     }
     vxc_result_fail(result, VXC_EINVAL,
                     ttl_ms == VXC_COMMAND_KEEP_TTL
-                        ? "keeping a TTL needs state format 7" VXC_TEXT_FORMAT_REMEDY
+                        ? VXC_TEXT_OLD_FORMAT
                         : "the TTL is negative or too long");
     return false;
 }

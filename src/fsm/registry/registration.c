@@ -13,14 +13,14 @@
  * the old session. REMOVE ignores ownership. A command causes one event for each address whose list
  * it changes.
  *
- * The rows are described in address.h, and those of state format 1 in format1_registration.c.
+ * The rows are described in address.h, and those of state format 1 in old_formats/format1.h.
  */
 #include "fsm/registry/registration.h"
 
 #include "fsm/inspect/describe.h"
 #include "fsm/memory.h"
 #include "fsm/objects/skip_cache.h"
-#include "fsm/registry/format1.h"
+#include "fsm/old_formats/format1.h"
 #include "fsm/sessions/marked_sessions.h"
 #include "fsm/tenants/usage.h"
 

@@ -7,7 +7,7 @@
  */
 #include "base/planted.h"
 #include "fsm/memory.h"
-#include "fsm/registry/format1.h"
+#include "fsm/old_formats/format1.h"
 #include "fsm/registry/registration.h"
 #include "fsm/sessions/marked_sessions.h"
 #include "fsm/task.h"

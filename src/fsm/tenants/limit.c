@@ -24,10 +24,6 @@ enum {
     TAG = 'l',
     KEY_HEAD_SIZE = 1 + 1,
     HEAD_SIZE = 1 + 3 * 8,
-    /* Each sweep checks twice as many deadlines as these writes add, which keeps the obsolete ones
-     * at about the number of live ones. */
-    TTL_WRITES_PER_SWEEP = 128,
-    DEADLINES_PER_SWEEP = 2 * TTL_WRITES_PER_SWEEP,
     /* A command adds less usage than this factor times its size, plus one item. */
     USAGE_PER_BYTE_MAX = 16,
 };
@@ -304,18 +300,15 @@ bool vxc_usage_may_exceed_limit(struct vxc_fsm *fsm, uint64_t namespace_id, uint
            limit.used + USAGE_PER_BYTE_MAX * (size + VXC_USAGE_ITEM_BYTES) > limit.limit;
 }
 
-/* Sweeps obsolete deadlines before format 7. They count against no namespace, so alternating writes
- * and clears could otherwise grow the state past any limit. */
-void vxc_limit_on_ttl_added(struct vxc_fsm *fsm, uint64_t namespace_id)
+uint64_t vxc_limit_count_ttl_write(struct vxc_fsm *fsm, uint64_t namespace_id)
 {
     struct limit *limit = find_namespace_limit(fsm, namespace_id);
 
-    if (limit != NULL && fsm->format < VXC_FORMAT_MARKS) {
-        mark_dirty(fsm->limits, limit);
-        if (++limit->ttl_writes % TTL_WRITES_PER_SWEEP == 0) {
-            vxc_deadlines_sweep_obsolete(fsm, DEADLINES_PER_SWEEP);
-        }
+    if (limit == NULL) {
+        return 0;
     }
+    mark_dirty(fsm->limits, limit);
+    return ++limit->ttl_writes;
 }
 
 void vxc_limit_count_session(struct vxc_fsm *fsm, struct vxc_slice user, int change)

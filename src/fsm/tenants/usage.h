@@ -18,6 +18,7 @@
 #ifndef VXC_FSM_TENANTS_USAGE_H
 #define VXC_FSM_TENANTS_USAGE_H
 
+#include "fsm/old_formats/deadlines.h"
 #include "fsm/state.h"
 #include "fsm/tenants/limit.h"
 
@@ -48,7 +49,10 @@ bool vxc_usage_may_exceed_limit(struct vxc_fsm *fsm, uint64_t namespace_id, uint
 /* Slow paths of the inline vxc_usage functions below. */
 bool vxc_limit_has_space(struct vxc_fsm *fsm, uint64_t namespace_id, uint64_t growth);
 void vxc_limit_adjust_usage(struct vxc_fsm *fsm, uint64_t namespace_id, int64_t bytes);
-void vxc_limit_on_ttl_added(struct vxc_fsm *fsm, uint64_t namespace_id);
+
+/* Before format 7: counts a new TTL in the namespace's limit row. Returns the count, or 0 if the
+ * namespace has no limit. */
+uint64_t vxc_limit_count_ttl_write(struct vxc_fsm *fsm, uint64_t namespace_id);
 
 /* A change that does not grow always fits, even above the limit. */
 static inline bool vxc_usage_fits(struct vxc_fsm *fsm, uint64_t namespace_id, int64_t growth)
@@ -78,8 +82,8 @@ static inline void vxc_usage_adjust(struct vxc_fsm *fsm, uint64_t namespace_id, 
 /* Call after a map entry gets a TTL. Invalidates object pointers. */
 static inline void vxc_usage_on_ttl_added(struct vxc_fsm *fsm, uint64_t namespace_id)
 {
-    if (fsm->limited_namespaces != 0) {
-        vxc_limit_on_ttl_added(fsm, namespace_id);
+    if (fsm->limited_namespaces != 0 && fsm->format < VXC_FORMAT_MARKS) {
+        vxc_deadlines_sweep_after_ttl_write(fsm, namespace_id);
     }
 }
 

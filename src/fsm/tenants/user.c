@@ -345,11 +345,6 @@ static bool is_revoked_public_key_name(struct vxc_slice name)
     return vxc_slice_has_prefix(name, vxc_slice_of_string(VXC_USER_KEY_PREFIX));
 }
 
-static bool is_format_1_grant(struct vxc_slice item)
-{
-    return is_grant(item) && item.data[0] != VXC_LEVEL_MONITOR;
-}
-
 /* Reads the lists of a USER_SET. Returns why they are invalid, or NULL. */
 static const char *read_and_validate_lists(const struct vxc_command *command,
                                            struct vxc_user_lists *lists)
@@ -381,26 +376,13 @@ static const char *read_and_validate_lists(const struct vxc_command *command,
     return NULL;
 }
 
-bool vxc_user_set_needs_format_3(const struct vxc_command *command)
-{
-    struct vxc_user_lists lists;
-
-    return read_and_validate_lists(command, &lists) == NULL &&
-           (command->b != 0 || !is_list_of(lists.grants, UINT32_MAX, is_format_1_grant) ||
-            !is_list_of(lists.certificates,
-                        vxc_user_name_denotes_revocation(command->name) ? 0 : UINT32_MAX,
-                        vxc_user_name_is_valid));
-}
-
-/* A primary of an older release may propose lists that need format 3. Below that format, they must
- * fail with the same error code as in that release. */
 static int check_lists(const struct vxc_fsm *fsm, const struct vxc_command *command,
                        struct vxc_user_lists *lists, struct vxc_result *result)
 {
     const char *text = read_and_validate_lists(command, lists);
 
-    if (text == NULL && fsm->format < VXC_FORMAT_ACCESS && vxc_user_set_needs_format_3(command)) {
-        text = VXC_TEXT_NEEDS_FORMAT_3;
+    if (text == NULL && fsm->format < VXC_FORMAT_ACCESS && vxc_user_set_needs_format_3(command, lists)) {
+        text = VXC_TEXT_OLD_FORMAT;
     }
     if (text != NULL) {
         vxc_result_fail(result, VXC_EINVAL, text);

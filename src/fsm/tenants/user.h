@@ -13,7 +13,7 @@
 
 #include "base/bytes.h"
 #include "base/permission.h"
-#include "fsm/format.h"
+#include "fsm/command.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -29,8 +29,6 @@ enum { VXC_USER_HASH_SIZE = 32 };
 /* Prefix of a revocation's certificate name, followed by a public key's SHA-256 in hex. It revokes
  * every certificate for that key. */
 #define VXC_USER_KEY_PREFIX "key:"
-
-#define VXC_TEXT_NEEDS_FORMAT_3 "this feature needs state format 3" VXC_TEXT_FORMAT_REMEDY
 
 /* Flags of USER_SET in `a`. */
 enum vxc_user_set_flags {
@@ -71,9 +69,6 @@ int vxc_grant_decode(struct vxc_slice item, struct vxc_grant *grant);
 /* Appends the `value` of a USER_SET. */
 int vxc_user_lists_encode(const struct vxc_user_lists *lists, struct vxc_buffer *out);
 
-/* Whether a valid USER_SET has an index guard (`b`), a monitor grant, a wildcard name or a revoked
- * key. */
-bool vxc_user_set_needs_format_3(const struct vxc_command *command);
 
 /* Returns 0 or VXC_ENOTFOUND. */
 int vxc_fsm_user(struct vxc_fsm *fsm, struct vxc_slice name, struct vxc_user_view *view);

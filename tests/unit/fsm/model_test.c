@@ -17,6 +17,7 @@
 
 #include <cmocka.h>
 
+#include "fsm/old_formats/formats.h"
 #include "fsm/expiry/expiry.h"
 #include "fsm/expiry/reclaim.h"
 #include "fsm/fsm.h"

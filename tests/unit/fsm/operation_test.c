@@ -23,9 +23,9 @@ static void every_operation_is_implemented(void **state)
  * add its writes here. */
 static void a_new_write_operation_requires_an_unreleased_state_format(void **state)
 {
-    enum { LAST_RELEASED_FORMAT = VXC_FORMAT_EXPIRY };
-    static const uint16_t released[][2] = {{1, 18},  {20, 28}, {30, 34}, {40, 45}, {50, 53},
-                                           {60, 64}, {70, 72}, {80, 82}, {90, 92}};
+    enum { LAST_RELEASED_FORMAT = 7 };
+    static const uint16_t released[][2] = {{1, 28}, {30, 34}, {40, 45}, {50, 53},
+                                           {60, 64}, {70, 72}, {80, 82}, {90, 92}, {100, 101}};
 
     (void)state;
     for (uint16_t op = 0; op < VXC_OP_NUMBERS; op++) {
@@ -45,22 +45,28 @@ static void a_new_write_operation_requires_an_unreleased_state_format(void **sta
 
 static void a_write_that_needs_a_newer_state_format_is_rejected_as_unsupported(void **state)
 {
-    struct fixture f = {0};
+    /* What the releases did. Any other result would change the state that their logs give. */
+    static const unsigned first_formats[VXC_OP_NUMBERS] = {
+        [VXC_OP_LIMIT_SET] = 3,    [VXC_OP_SITE_SET] = 4,        [VXC_OP_FAILOVER] = 4,
+        [VXC_OP_TOPOLOGY_SET] = 5, [VXC_OP_WATCH_CHANGES] = 5,   [VXC_OP_EXPIRE] = 6,
+        [VXC_OP_RECLAIM] = 7,      [VXC_OP_NAMESPACE_PRUNE] = 7, [VXC_OP_NAMESPACE_REMOVE] = 7,
+    };
 
     (void)state;
-    fixture_format = VXC_FORMAT_LISTS;
-    fixture_open(&f);
-    fixture_format = VXC_FORMAT_LATEST;
-    for (uint16_t op = 0; op < VXC_OP_NUMBERS; op++) {
-        const struct vxc_command command = fixture_command(op, "name", NULL, NULL);
+    for (fixture_format = 1; fixture_format < VXC_FORMAT_LATEST; fixture_format++) {
+        struct fixture f = {0};
 
-        if (vxc_op_name(op) != NULL && !vxc_op_is_query(op) &&
-            vxc_op_info(op)->format > VXC_FORMAT_LISTS) {
-            assert_int_equal(fixture_run(&f, &command)->code, VXC_EUNSUPPORTED);
-            assert_non_null(strstr(f.result.text, "needs state format"));
+        fixture_open(&f);
+        for (uint16_t op = 0; op < VXC_OP_NUMBERS; op++) {
+            const struct vxc_command command = fixture_command(op, "name", NULL, NULL);
+
+            if (vxc_op_name(op) != NULL && !vxc_op_is_query(op)) {
+                assert_int_equal(fixture_run(&f, &command)->code == VXC_EUNSUPPORTED,
+                                 fixture_format < first_formats[op]);
+            }
         }
+        fixture_close(&f);
     }
-    fixture_close(&f);
 }
 
 int main(void)

@@ -1,5 +1,4 @@
-/* Registrations in state format 1, which a cluster keeps until all of its members support format 2.
- * The rows must stay identical to those that earlier releases write.
+/* Registrations in state format 1. The rows must stay identical to those that earlier releases write.
  *
  * An address is one row with its whole list, in insertion order. A session owns an address (once)
  * while it has registrations there.
@@ -7,7 +6,7 @@
  *   namespace(8) address   address (u32 length + bytes) | items to the end of the row:
  *                          session u64 | seq u64 | node id | data (u32 length + bytes each)
  */
-#include "fsm/registry/format1.h"
+#include "fsm/old_formats/format1.h"
 
 #include "base/check.h"
 #include "base/memory.h"

@@ -5,10 +5,11 @@
  * The migration to format 6 moves the deadlines of lock waits. The migration to format 7 marks the
  * deadlines that earlier formats left behind.
  */
-#include "fsm/registry/format1.h"
+#include "fsm/old_formats/format1.h"
 
 #include "fsm/expiry/horizon.h"
 #include "fsm/memory.h"
+#include "fsm/old_formats/deadlines.h"
 #include "fsm/task.h"
 
 struct upgrade {

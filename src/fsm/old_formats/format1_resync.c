@@ -1,5 +1,5 @@
 /* REGISTRATION_RESYNC in state format 1; see format1_registration.c. */
-#include "fsm/registry/format1.h"
+#include "fsm/old_formats/format1.h"
 
 #include "base/check.h"
 #include "base/memory.h"
