@@ -1,4 +1,4 @@
-foreach(check format python shell unused)
+foreach(check format python shell unused old_formats)
     vxc_add_test(lint.${check} TIER lint SINGLE_CASE BACKGROUND COST 400 COMMAND tests/lint/run ${check})
 endforeach()
 foreach(check go workflow)
