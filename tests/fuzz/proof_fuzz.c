@@ -1,6 +1,6 @@
-/* What both sides of a handshake say, as frames may bring it: version (u8), count (u8), then count
- * times kind (u16), size (u16) and payload. Whatever is taken can be proved, and a proof of version
- * 2 covers where each message ends. */
+/* What both sides of a handshake say, as frames may bring it: count (u8), then count times kind
+ * (u16), size (u16) and payload. Whatever is taken can be proved, and a proof covers where each
+ * message ends. */
 #include "base/check.h"
 #include "base/error.h"
 #include "cluster/proof.h"
@@ -16,15 +16,13 @@ struct said {
 };
 
 /* Adds all; false when one of them is no message of a handshake. */
-static bool take(const struct said *said, int count, uint8_t version,
-                 struct vxc_handshake_transcript *t)
+static bool take(const struct said *said, int count, struct vxc_handshake_transcript *t)
 {
     *t = (struct vxc_handshake_transcript){0};
     for (int i = 0; i < count; i++) {
         if (vxc_transcript_add(t, said[i].kind, said[i].payload) != 0) {
             return false;
         }
-        t->version = version; /* known behind the hello */
     }
     return true;
 }
@@ -56,7 +54,6 @@ static void check_ends(const struct vxc_handshake_transcript *t,
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct vxc_reader r = vxc_reader(vxc_slice(data, size));
-    const uint8_t version = vxc_reader_u8(&r);
     const int count = vxc_reader_u8(&r) % (VXC_PROOF_MESSAGES + 2);
     struct said said[VXC_PROOF_MESSAGES + 1];
     struct vxc_handshake_transcript t = {0};
@@ -68,13 +65,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         said[i].payload = vxc_reader_raw(&r, vxc_reader_u16(&r));
         sum += said[i].payload.size;
     }
-    if (vxc_reader_ok(&r) && take(said, count, version, &t)) {
+    if (vxc_reader_ok(&r) && take(said, count, &t)) {
         vxc_check(count <= VXC_PROOF_MESSAGES);
-        vxc_check(version == 1 ? t.bytes.size <= sum : t.bytes.size == sum);
+        vxc_check(t.bytes.size == sum);
         prove(&t, proof);
-        if (version != 1) {
-            check_ends(&t, proof);
-        }
+        check_ends(&t, proof);
     }
     vxc_buffer_free(&t.bytes);
     return 0;
