@@ -132,7 +132,8 @@ static void print_next_steps(struct vxc_cli *cli, const struct vxc_restore_targe
     }
     if (state->format < VXC_FORMAT_LATEST) {
         vxc_cli_print_message(
-            cli, "the data has state format %u; the cluster migrates it to format %u when it starts",
+            cli,
+            "the data has state format %u; the cluster migrates it to format %u when it starts",
             state->format, (unsigned)VXC_FORMAT_LATEST);
     }
     vxc_buffer_free(&line);
