@@ -43,6 +43,9 @@ final class SystemProperties {
     private void classify(String key) {
         if (Schema.isKey(key)) {
             keys.add(key);
+        } else if (key.equals("nodeLeftWhenSuspended")) { // a warning would hide that listeners now behave differently
+            throw ConfigException.ofKey(SOURCE + PREFIX + key, key,
+                    "this setting has been removed; do not set it, and use a connection listener instead");
         } else if (!key.equals(CONFIG)) {
             warnings.add("unknown system property " + PREFIX + key + " is not applied; " + suggestion(key));
         }
