@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "vxc.h"
 
+#include <stdckdint.h>
 #include <malloc.h>
 #include <stdarg.h>
 #include <stdint.h>
@@ -48,15 +49,16 @@ void *vxc_malloc(size_t size)
 void *vxc_calloc(size_t count, size_t size)
 {
     void *memory;
+    size_t bytes;
 
     if (current.malloc == libc_malloc) {
         return calloc(count, size); /* large blocks are already zeroed by the kernel */
     }
-    if (size != 0 && count > SIZE_MAX / size) {
+    if (ckd_mul(&bytes, count, size)) {
         return NULL;
     }
-    memory = current.malloc(current.data, count * size);
-    return memory == NULL ? NULL : memset(memory, 0, count * size);
+    memory = current.malloc(current.data, bytes);
+    return memory == NULL ? NULL : memset(memory, 0, bytes);
 }
 
 void *vxc_realloc(void *memory, size_t size)
@@ -75,10 +77,10 @@ void *vxc_aligned_malloc(size_t alignment, size_t size)
     uint8_t *memory;
     uintptr_t at;
 
-    if (size > SIZE_MAX - alignment - sizeof(void *)) {
+    if (ckd_add(&size, size, alignment + sizeof(void *))) {
         return NULL;
     }
-    memory = vxc_malloc(size + alignment + sizeof(void *));
+    memory = vxc_malloc(size);
     if (memory == NULL) {
         return NULL;
     }

@@ -2,6 +2,7 @@
 
 #include "operations.h"
 
+#include <stdckdint.h>
 #include <assert.h>
 
 /* The unread input. Simpler than struct vxc_reader, so that the compiler can optimize the decode
@@ -306,7 +307,7 @@ int vxc_fields_decode(const struct vxc_field_schema *fields, size_t count, bool 
 
 static size_t saturating_add(size_t a, size_t b)
 {
-    return a > SIZE_MAX - b ? SIZE_MAX : a + b;
+    return ckd_add(&a, a, b) ? SIZE_MAX : a;
 }
 
 static size_t bytes_size(struct vxc_slice bytes)

@@ -4,6 +4,7 @@
 #include "base/crc.h"
 #include "storage/log/log.h"
 
+#include <stdckdint.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -270,7 +271,7 @@ static bool unit_header_is_valid(const struct vxc_log_unit_header *h)
     switch (h->kind) {
     case VXC_LOG_UNIT_ENTRIES:
         return h->count > 0 && h->body_size / VXC_LOG_RECORD_HEADER_SIZE >= h->count &&
-               h->first_index <= UINT64_MAX - h->count;
+               !ckd_add(&(uint64_t){0}, h->first_index, h->count);
     case VXC_LOG_UNIT_MARKER:
     case VXC_LOG_UNIT_TRUNCATE:
         return h->count == 0 && h->body_size == 0;

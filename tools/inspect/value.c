@@ -5,6 +5,7 @@
 #include "tools/inspect/value_json.h"
 #include "tools/inspect/value_session.h"
 
+#include <stdckdint.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -372,7 +373,8 @@ static int append_text(const struct vxc_value *value, size_t end, struct vxc_buf
 int vxc_value_text(const struct vxc_value *value, size_t size_max, struct vxc_buffer *out)
 {
     const size_t start = out->size;
-    const size_t end = size_max > SIZE_MAX - start ? SIZE_MAX : start + size_max;
+    size_t sum;
+    const size_t end = ckd_add(&sum, start, size_max) ? SIZE_MAX : sum;
     const int rv = append_text(value, end, out);
 
     if (rv != VXC_OK || out->size <= end) {

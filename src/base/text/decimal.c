@@ -1,5 +1,9 @@
 #include "base/text/decimal.h"
 
+#include "base/minmax.h"
+
+#include <stdckdint.h>
+
 enum { MILLION = 1000000 };
 
 static bool is_digit(char c)
@@ -16,12 +20,10 @@ bool vxc_decimal_read(const char **text, struct vxc_decimal *number)
         return false;
     }
     for (; is_digit(*at); at++) {
-        const unsigned digit = (unsigned)(*at - '0');
-
-        if (number->whole > (UINT64_MAX - digit) / 10) {
+        if (ckd_mul(&number->whole, number->whole, 10) ||
+            ckd_add(&number->whole, number->whole, *at - '0')) {
             return false;
         }
-        number->whole = number->whole * 10 + digit;
     }
     if (at[0] == '.' && is_digit(at[1])) {
         for (uint32_t weight = MILLION / 10; is_digit(*++at); weight /= 10) {
@@ -35,7 +37,7 @@ bool vxc_decimal_read(const char **text, struct vxc_decimal *number)
 uint64_t vxc_decimal_scale(struct vxc_decimal number, uint64_t unit)
 {
     const uint64_t fraction = number.millionths * unit / MILLION;
+    uint64_t scaled;
 
-    return number.whole > (UINT64_MAX - fraction) / unit ? UINT64_MAX
-                                                         : number.whole * unit + fraction;
+    return ckd_mul(&scaled, number.whole, unit) ? UINT64_MAX : vxc_add_saturating(scaled, fraction);
 }

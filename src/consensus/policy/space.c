@@ -24,22 +24,17 @@ enum {
     RECYCLE_DIVISOR = 8,
 };
 
-static uint64_t saturating_sub(uint64_t a, uint64_t b)
-{
-    return a - vxc_min_u64(a, b);
-}
-
 /* Bytes that the state file must leave free. */
 static uint64_t reserved_free_bytes(const struct vxc_space *space, uint64_t margin)
 {
-    return saturating_sub(LOG_SEGMENTS * space->segment, space->log) + VXC_DISK_FLOOR_BYTES +
+    return vxc_sub_saturating(LOG_SEGMENTS * space->segment, space->log) + VXC_DISK_FLOOR_BYTES +
            margin;
 }
 
 static uint64_t growth_limit_on_disk(const struct vxc_space *space, uint64_t margin)
 {
     return space->state.preallocated +
-           saturating_sub(space->state.disk_free, reserved_free_bytes(space, margin));
+           vxc_sub_saturating(space->state.disk_free, reserved_free_bytes(space, margin));
 }
 
 /* Space by which the state file can grow, with `margin` left on the file system. The map is small
@@ -114,11 +109,11 @@ enum vxc_space_verdict vxc_space_check(const struct vxc_space *space,
                                        const struct vxc_space_backlog *backlog, uint64_t size)
 {
     const uint64_t copies = vxc_min_u64(backlog->rows * space->state.page_size, space->state.live);
-    const uint64_t pending = saturating_sub(copies + backlog_growth_bytes(backlog),
+    const uint64_t pending = vxc_sub_saturating(copies + backlog_growth_bytes(backlog),
                                             space->state.reserve / OVERDRAFT_DIVISOR);
     const uint64_t log_excess =
         space->log_dropped +
-        (space->log_can_shrink ? saturating_sub(space->log, LOG_SEGMENTS * space->segment) : 0);
+        (space->log_can_shrink ? vxc_sub_saturating(space->log, LOG_SEGMENTS * space->segment) : 0);
 
     if (write_fits(space, 0, pending, size) &&
         write_fits(space, 0, VXC_DISK_HYSTERESIS_BYTES, size)) {
@@ -163,13 +158,13 @@ uint64_t vxc_space_state_bytes(const struct vxc_space *space,
 
 uint64_t vxc_space_headroom(const struct vxc_space *space)
 {
-    return saturating_sub(available_bytes(space, primary_extra_margin_bytes(space)),
+    return vxc_sub_saturating(available_bytes(space, primary_extra_margin_bytes(space)),
                           space->state.reserve + VXC_DISK_HYSTERESIS_BYTES);
 }
 
 uint64_t vxc_space_shortfall(const struct vxc_space *space)
 {
-    return saturating_sub(reserved_free_bytes(space, primary_extra_margin_bytes(space)) +
+    return vxc_sub_saturating(reserved_free_bytes(space, primary_extra_margin_bytes(space)) +
                               space->state.reserve + VXC_DISK_HYSTERESIS_BYTES,
                           space->state.disk_free + space->state.preallocated +
                               space->state.reusable);
@@ -204,7 +199,7 @@ uint64_t vxc_space_retained_log_bytes_max(const struct vxc_space *space, uint64_
 {
     const uint64_t unused = log_headroom(space);
 
-    return saturating_sub(unused + space->log_dropped + trailing,
+    return vxc_sub_saturating(unused + space->log_dropped + trailing,
                           2 * LOG_SEGMENTS * space->segment + wanted) /
            2;
 }

@@ -8,14 +8,9 @@
 
 enum { NS_PER_MS = 1000000, NS_PER_US = 1000, US_PER_MS = 1000 };
 
-static uint64_t saturating_sub(uint64_t a, uint64_t b)
-{
-    return a > b ? a - b : 0;
-}
-
 uint64_t vxc_time_anchor_cluster_ms(const struct vxc_time_anchor *stamp, uint64_t boot_ns)
 {
-    return stamp->time_ms + saturating_sub(boot_ns, stamp->boot_ns) / NS_PER_MS;
+    return stamp->time_ms + vxc_sub_saturating(boot_ns, stamp->boot_ns) / NS_PER_MS;
 }
 
 static bool is_same_boot(const struct vxc_clock_reading *a, const struct vxc_clock_reading *b)
@@ -29,13 +24,13 @@ static bool is_same_boot(const struct vxc_clock_reading *a, const struct vxc_clo
 static uint64_t elapsed_ms(const struct vxc_clock_reading *then,
                            const struct vxc_clock_reading *now, bool trust_wall_clock)
 {
-    const uint64_t wall_ms = saturating_sub(now->wall_us, then->wall_us) / US_PER_MS;
+    const uint64_t wall_ms = vxc_sub_saturating(now->wall_us, then->wall_us) / US_PER_MS;
 
     if (!is_same_boot(then, now)) {
         return trust_wall_clock || VXC_PLANTED(time_wall_clock_always_trusted) ? wall_ms : 0;
     }
     /* Clones of a running virtual machine share a boot id, but not a boot clock. */
-    return vxc_min_u64(wall_ms, saturating_sub(now->boot_ns, then->boot_ns) / NS_PER_MS);
+    return vxc_min_u64(wall_ms, vxc_sub_saturating(now->boot_ns, then->boot_ns) / NS_PER_MS);
 }
 
 /* Whether the record was written before this entry, and applies to it. */
@@ -76,7 +71,7 @@ uint64_t vxc_time_record_resumed_time_ms(const struct vxc_time_record *record,
         (VXC_PLANTED(time_record_applies_to_any_log) && record->entry.term != 0)) {
         proved_ms = time_ms;
     } else if (is_entry_shortly_after_record(record, last)) {
-        proved_ms = saturating_sub(time_ms, VXC_TIME_RECORD_SLACK_MS);
+        proved_ms = vxc_sub_saturating(time_ms, VXC_TIME_RECORD_SLACK_MS);
     }
     return vxc_max_u64(last->stamp_ms, proved_ms);
 }
@@ -96,9 +91,9 @@ bool vxc_time_record_needs_refresh(const struct vxc_time_record *record,
                                    const struct vxc_clock_reading *now)
 {
     const uint64_t expected_us =
-        record->reading.wall_us + saturating_sub(now->boot_ns, record->reading.boot_ns) / NS_PER_US;
+        record->reading.wall_us + vxc_sub_saturating(now->boot_ns, record->reading.boot_ns) / NS_PER_US;
     const uint64_t step_us =
-        saturating_sub(expected_us, now->wall_us) + saturating_sub(now->wall_us, expected_us);
+        vxc_sub_saturating(expected_us, now->wall_us) + vxc_sub_saturating(now->wall_us, expected_us);
 
     return last->term != record->entry.term || last->compacted != record->entry.compacted ||
            last->stamp_ms > record->entry.stamp_ms + VXC_TIME_RECORD_SPAN_MS / 2 ||

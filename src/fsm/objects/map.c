@@ -15,6 +15,7 @@
  */
 #include "fsm/objects/element.h"
 
+#include "base/minmax.h"
 #include "base/check.h"
 #include "base/planted.h"
 #include "fsm/expiry/horizon.h"
@@ -60,7 +61,7 @@ bool vxc_map_check_ttl(const struct vxc_fsm *fsm, int64_t ttl_ms, struct vxc_res
         if (fsm->format >= VXC_FORMAT_KEEP_TTL) {
             return true;
         }
-    } else if (ttl_ms >= 0 && (uint64_t)ttl_ms <= UINT64_MAX - 1 - fsm->stamp_ms) {
+    } else if (ttl_ms >= 0 && vxc_add_saturating(fsm->stamp_ms, (uint64_t)ttl_ms) < UINT64_MAX) {
         return true;
     }
     vxc_result_fail(result, VXC_EINVAL,

@@ -4,6 +4,7 @@
 #include "base/system/clock.h"
 #include "base/text/edit_distance.h"
 
+#include <stdckdint.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -220,10 +221,9 @@ int vxc_text_u64(const char *text, uint64_t *number)
     }
     for (; *text != '\0'; text++) {
         const unsigned digit = (unsigned)(*text - '0');
-        if (digit > 9 || n > (UINT64_MAX - digit) / 10) {
+        if (digit > 9 || ckd_mul(&n, n, 10) || ckd_add(&n, n, digit)) {
             return VXC_EINVAL;
         }
-        n = n * 10 + digit;
     }
     *number = n;
     return VXC_OK;
