@@ -6,13 +6,12 @@ vxc_layer(admin
 vxc_program(vxcd SOURCES main.c notify.c owner_lock.c reload.c signals.c process_setup.c
     LINK vxc_node vxc_admin)
 
-# The web UI. The assembler embeds its static files, which does not work with -flto.
+# The web UI.
 vxc_layer(page
-    SOURCES admin/web_ui/data.c admin/web_ui/stats.c admin/web_ui/files.c admin/web_ui/lists.c
+    SOURCES admin/web_ui/data.c admin/web_ui/stats.c admin/web_ui/lists.c
         admin/web_ui/poller.c admin/web_ui/query.c admin/web_ui/records.c admin/web_ui/text.c
     LINK vxc_inspect vxc_node PkgConfig::JANSSON)
-target_link_libraries(vxc_admin PUBLIC vxc_page)
-file(GLOB page_files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/admin/page/*)
-set_source_files_properties(admin/web_ui/files.c PROPERTIES COMPILE_OPTIONS -fno-lto
-    COMPILE_DEFINITIONS PAGE_FOLDER="${CMAKE_CURRENT_SOURCE_DIR}/admin/page"
-    OBJECT_DEPENDS "${page_files}")
+vxc_layer(page_files SOURCES admin/web_ui/files.c LINK vxc_base)
+target_link_libraries(vxc_admin PUBLIC vxc_page vxc_page_files)
+# Debian's ccache does not notice that a file named by #embed has changed.
+set_property(TARGET vxc_page_files PROPERTY C_COMPILER_LAUNCHER "")

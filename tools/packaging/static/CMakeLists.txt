@@ -13,6 +13,7 @@ function(vxc_static_part NAME)
     cmake_parse_arguments(S "" "" "PROGRAMS;WRAP;EMBED" ${ARGN})
     add_library(vxc_static_${NAME} OBJECT ${NAME}.c)
     foreach(embed ${S_EMBED})
+        set_property(TARGET vxc_static_${NAME} PROPERTY C_COMPILER_LAUNCHER "") # ccache does not follow #embed
         string(REGEX MATCH "^([^=]+)=(.+)$" embed ${embed})
         find_file(VXC_${CMAKE_MATCH_1} ${CMAKE_MATCH_2} PATHS /usr/lib /usr/share /lib NO_DEFAULT_PATH REQUIRED)
         target_compile_definitions(vxc_static_${NAME} PRIVATE ${CMAKE_MATCH_1}="${VXC_${CMAKE_MATCH_1}}")

@@ -4,8 +4,6 @@
  * program therefore contains the LC_CTYPE file of its own glibc. No public function loads a locale
  * from memory, so this intercepts the function with which glibc opens its data files. If a later
  * glibc renames that function, the link or install/static.sh fails. */
-#include "embed.h"
-
 #include <errno.h>
 #include <fcntl.h>
 #include <stdarg.h>
@@ -15,7 +13,9 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-VXC_EMBED(vxc_ctype, CTYPE_FILE);
+static const unsigned char ctype_file[] = {
+#embed CTYPE_FILE
+};
 
 static bool ends_with(const char *text, const char *suffix)
 {
@@ -27,7 +27,7 @@ static bool ends_with(const char *text, const char *suffix)
 /* After a failure, glibc tries the host's C.utf8, and otherwise keeps the locale "C". */
 static int open_embedded_locale(void)
 {
-    const ssize_t size = vxc_ctype_end - vxc_ctype;
+    const ssize_t size = sizeof ctype_file;
     struct rlimit limit;
     int fd;
 
@@ -37,7 +37,7 @@ static int open_embedded_locale(void)
         return -1;
     }
     fd = memfd_create("LC_CTYPE", MFD_CLOEXEC);
-    if (fd >= 0 && (write(fd, vxc_ctype, (size_t)size) != size || lseek(fd, 0, SEEK_SET) != 0)) {
+    if (fd >= 0 && (write(fd, ctype_file, (size_t)size) != size || lseek(fd, 0, SEEK_SET) != 0)) {
         (void)close(fd);
         return -1;
     }

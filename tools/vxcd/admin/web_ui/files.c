@@ -1,16 +1,41 @@
-/* Embeds the files in page/. The build recompiles this file when one changes. */
-#include "files.h"
+/* The static files of the web UI, from page/. Out of memory leaves a response empty. */
+#include "web_ui.h"
 
-#define BYTES(file) ".incbin \"" PAGE_FOLDER "/" file "\"\n"
-#define PART(name, bytes)                                                                          \
-    __asm__(".section .rodata\n"                                                                   \
-            ".global page_" #name "_begin\n"                                                       \
-            ".global page_" #name "_end\n"                                                         \
-            "page_" #name "_begin:\n" bytes "page_" #name "_end:\n"                                \
-            ".previous\n")
+void web_ui_write_html(struct vxc_buffer *out)
+{
+    static const unsigned char bytes[] = {
+#embed "../page/index.html"
+    };
 
-PART(html, BYTES("index.html"));
-PART(css, BYTES("page.css") BYTES("lists.css") BYTES("phone.css"));
-PART(js, BYTES("text.js") BYTES("figures.js") BYTES("members.js") BYTES("sites.js")
-             BYTES("verdict.js") BYTES("views.js") BYTES("applications.js") BYTES("locks.js")
-                 BYTES("clients.js") BYTES("data.js") BYTES("page.js"));
+    (void)vxc_buffer_append(out, bytes, sizeof bytes);
+}
+
+void web_ui_write_style(struct vxc_buffer *out)
+{
+    static const unsigned char bytes[] = {
+#embed "../page/page.css" suffix(, )
+#embed "../page/lists.css" suffix(, )
+#embed "../page/phone.css"
+    };
+
+    (void)vxc_buffer_append(out, bytes, sizeof bytes);
+}
+
+void web_ui_write_script(struct vxc_buffer *out)
+{
+    static const unsigned char bytes[] = {
+#embed "../page/text.js" suffix(, )
+#embed "../page/figures.js" suffix(, )
+#embed "../page/members.js" suffix(, )
+#embed "../page/sites.js" suffix(, )
+#embed "../page/verdict.js" suffix(, )
+#embed "../page/views.js" suffix(, )
+#embed "../page/applications.js" suffix(, )
+#embed "../page/locks.js" suffix(, )
+#embed "../page/clients.js" suffix(, )
+#embed "../page/data.js" suffix(, )
+#embed "../page/page.js"
+    };
+
+    (void)vxc_buffer_append(out, bytes, sizeof bytes);
+}

@@ -2,7 +2,6 @@
 
 #include "base/log/recent_log.h"
 #include "data.h"
-#include "files.h"
 #include "lists.h"
 #include "poller.h"
 #include "stats.h"
@@ -20,31 +19,6 @@ struct cluster_statuses {
     struct vxc_status own, others[VXC_MEMBERS_MAX];
     struct vxc_diagnosis diagnosis;
 };
-
-/* ---- the files ---- */
-
-static void put_file(struct vxc_buffer *out, const char *begin, const char *end)
-{
-    /* out of memory leaves the response empty */
-    (void)vxc_buffer_append(out, begin, (size_t)(end - begin));
-}
-
-void web_ui_write_html(struct vxc_buffer *out)
-{
-    put_file(out, page_html_begin, page_html_end);
-}
-
-void web_ui_write_style(struct vxc_buffer *out)
-{
-    put_file(out, page_css_begin, page_css_end);
-}
-
-void web_ui_write_script(struct vxc_buffer *out)
-{
-    put_file(out, page_js_begin, page_js_end);
-}
-
-/* ---- the data ---- */
 
 /* Lists all members known to this node, each with its own statistics. Member i's status also
  * becomes input i of the health diagnosis. */
