@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum vxc_op {
+enum vxc_op : uint16_t {
 #define X(NAME, number, ...) VXC_OP_##NAME = (number),
 #include "base/operation.def"
 #undef X

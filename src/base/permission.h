@@ -18,7 +18,7 @@
     X(OPERATOR, 4, "operator") /* users, members, snapshots, dumps; all namespaces */              \
     X(MONITOR, 5, "monitor")   /* metrics on the admin port */
 
-enum vxc_level {
+enum vxc_level : uint8_t {
 #define X(NAME, number, text) VXC_LEVEL_##NAME = (number),
     VXC_LEVEL_MAP(X)
 #undef X

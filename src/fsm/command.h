@@ -30,7 +30,7 @@ enum {
     VXC_FORMAT_LATEST_PEER_VERSION = 8, /* peer protocol of members with the latest format */
 };
 
-enum vxc_command_flags {
+enum vxc_command_flags : uint64_t {
     VXC_COMMAND_WANT_OLD = 1, /* return the previous value */
     VXC_COMMAND_LEGACY = 2,   /* from a legacy client (message kinds 1-74); see objects/lock.c */
     VXC_COMMAND_WITHDRAW = 4, /* SESSION_EXPIRE removes only the registrations */
@@ -42,9 +42,9 @@ enum vxc_command_flags {
 /* Special TTL: the map entry keeps its expiry time. */
 #define VXC_COMMAND_KEEP_TTL INT64_MIN
 
-enum vxc_search_mode { VXC_SEARCH_HELD = 1, VXC_SEARCH_AWAITED = 2 };
+enum vxc_search_mode : uint8_t { VXC_SEARCH_HELD = 1, VXC_SEARCH_AWAITED = 2 };
 
-enum vxc_scan_mode {
+enum vxc_scan_mode : uint8_t {
     VXC_SCAN_KEYS = 1,
     VXC_SCAN_VALUES = 2,
     VXC_SCAN_ENTRIES = 3,
@@ -54,7 +54,7 @@ enum vxc_scan_mode {
 };
 
 /* What a watch observes; also an event's `kind`. */
-enum vxc_watch_kind {
+enum vxc_watch_kind : uint8_t {
     VXC_WATCH_MAP = VXC_OBJECT_MAP,
     VXC_WATCH_SET = VXC_OBJECT_SET,
     VXC_WATCH_MULTIMAP = VXC_OBJECT_MULTIMAP,
@@ -153,7 +153,7 @@ int vxc_entry_next(struct vxc_slice *rest, struct vxc_slice *command_bytes);
  *   COUNTER_GET   EQUAL to `b` as a signed number, NOT_EQUAL, LESS, GREATER
  *   LOCK_INFO     EQUAL: it is held with the token `b`
  */
-enum vxc_compare {
+enum vxc_compare : uint8_t {
     VXC_COMPARE_EQUAL = 1,
     VXC_COMPARE_NOT_EQUAL = 2,
     VXC_COMPARE_LESS = 3,

@@ -37,7 +37,7 @@
 
 struct vxc_fsm;
 
-enum vxc_event_type {
+enum vxc_event_type : uint8_t {
     /* Data watches; these set kind, name, key, value and number. */
     VXC_EVENT_PUT = 1, /* an element was written or a counter changed */
     VXC_EVENT_REMOVE = 2,

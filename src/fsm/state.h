@@ -279,7 +279,7 @@ void vxc_session_update_reply(struct vxc_fsm *fsm, uint64_t session, uint64_t se
                               const struct vxc_result *result);
 
 /* What a session can own, in the order of removal when it ends. */
-enum vxc_owned_item_kind {
+enum vxc_owned_item_kind : uint8_t {
     VXC_OWNED_REGISTRATION = 1,
     VXC_OWNED_LOCK = 2, /* a held lock */
     VXC_OWNED_WAIT = 3, /* queued for a lock */
@@ -394,7 +394,7 @@ void vxc_users_free(struct vxc_fsm *fsm);
 
 /* ---- deadlines (deadline.c) ---- */
 
-enum vxc_deadline_kind { VXC_DEADLINE_MAP_ENTRY = 1, VXC_DEADLINE_LOCK_WAIT = 2 };
+enum vxc_deadline_kind : uint8_t { VXC_DEADLINE_MAP_ENTRY = 1, VXC_DEADLINE_LOCK_WAIT = 2 };
 
 /* Adds or removes a deadline. `key` is the row key of the map entry or waiter, at most 490 bytes.
  * `size` is the bytes of the entry's key and value; 0 for a waiter. */

@@ -20,7 +20,7 @@
 
 enum { VXC_PROTOCOL_VERSION = 1, VXC_FRAME_SEQUENCED_SIZE = 16 };
 
-enum vxc_frame_flags {
+enum vxc_frame_flags : uint8_t {
     VXC_FRAME_REQUEST = 1,
     VXC_FRAME_RESPONSE = 2,
     VXC_FRAME_PING = 4,

@@ -19,7 +19,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum vxc_message_kind {
+enum vxc_message_kind : uint16_t {
 #define M(kind, NAME, name, role, reply) VXC_KIND_##NAME = (kind),
     VXC_MESSAGE_MAP(M)
 #undef M

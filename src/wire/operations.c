@@ -61,7 +61,7 @@ int vxc_sync_encode(const struct vxc_sync_operation *operation, struct vxc_buffe
     uint8_t *at;
     int rv;
 
-    if (operation->tag >= SCHEMAS_COUNT) {
+    if ((unsigned)operation->tag >= SCHEMAS_COUNT) {
         return VXC_EINVAL;
     }
     schema = &schemas[operation->tag];

@@ -15,7 +15,7 @@
 
 #include <stdint.h>
 
-enum vxc_sync_tag {
+enum vxc_sync_tag : uint8_t {
 #define O(tag, NAME, name) VXC_SYNC_##NAME = (tag),
     VXC_SYNC_OPERATION_MAP(O)
 #undef O
@@ -31,7 +31,7 @@ VXC_SYNC_OPERATION_MAP(O)
 #undef F
 
 struct vxc_sync_operation {
-    uint8_t tag; /* enum vxc_sync_tag */
+    enum vxc_sync_tag tag;
     union {
 #define O(tag, NAME, name) struct vxc_sync_##name name;
         VXC_SYNC_OPERATION_MAP(O)

@@ -58,12 +58,12 @@ struct vxc_log_options vxc_log_options_of_node(const char *data_dir, uint64_t no
                                                enum vxc_log_io io);
 
 /* Entry types, equal to the Raft library's (checked by static_assert in src/consensus). */
-enum vxc_log_entry_type { VXC_LOG_COMMAND = 1, VXC_LOG_BARRIER = 2, VXC_LOG_CHANGE = 3 };
+enum vxc_log_entry_type : uint16_t { VXC_LOG_COMMAND = 1, VXC_LOG_BARRIER = 2, VXC_LOG_CHANGE = 3 };
 
 struct vxc_log_entry {
     uint64_t index;
     uint64_t term;
-    uint16_t type; /* enum vxc_log_entry_type */
+    enum vxc_log_entry_type type;
     /* borrowed until the entry is released or truncated, or the next get */
     struct vxc_slice payload;
 };

@@ -15,6 +15,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/limits.h"
+#include "storage/log/log.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -63,7 +64,7 @@ struct vxc_log_segment_header {
     uint32_t prev_chain;     /* CRC of the record of entry first_index - 1 */
 };
 
-enum vxc_log_unit_kind {
+enum vxc_log_unit_kind : uint16_t {
     VXC_LOG_UNIT_ENTRIES = 1,  /* `count` records from first_index on */
     VXC_LOG_UNIT_MARKER = 2,   /* only records the durable sequence */
     VXC_LOG_UNIT_TRUNCATE = 3, /* removes the entries from first_index on */
@@ -71,7 +72,7 @@ enum vxc_log_unit_kind {
 
 struct vxc_log_unit_header {
     uint32_t size;      /* bytes, a multiple of VXC_LOG_BLOCK_SIZE */
-    uint16_t kind;      /* enum vxc_log_unit_kind */
+    enum vxc_log_unit_kind kind;
     uint32_t count;     /* number of records */
     uint32_t body_size; /* bytes of records after the header */
     uint64_t log_id;
@@ -89,7 +90,7 @@ struct vxc_log_unit_header {
 struct vxc_log_record {
     uint64_t index;
     uint64_t term;
-    uint16_t type;  /* enum vxc_log_entry_type */
+    enum vxc_log_entry_type type;
     uint32_t chain; /* CRC of the previous record */
     uint32_t crc;   /* covers the rest of this record's header, and its payload */
     struct vxc_slice payload;

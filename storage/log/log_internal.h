@@ -76,7 +76,7 @@ struct log_unit {
     uint64_t first_index;
     uint64_t prev_term;
     uint32_t prev_chain;
-    uint16_t kind;     /* enum vxc_log_unit_kind */
+    enum vxc_log_unit_kind kind;
     uint32_t count;    /* number of records */
     uint32_t *offsets; /* of each record in data */
     uint32_t offsets_capacity;

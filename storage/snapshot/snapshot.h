@@ -27,7 +27,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum vxc_snapshot_codec {
+enum vxc_snapshot_codec : uint8_t {
     VXC_SNAPSHOT_CODEC_PLAIN = 0,
     VXC_SNAPSHOT_CODEC_LZ4 = 1,
     VXC_SNAPSHOT_CODEC_ZLIB = 2,

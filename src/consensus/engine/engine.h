@@ -43,7 +43,7 @@ enum vxc_engine_role {
 
 struct vxc_engine_entry {
     uint64_t term;
-    uint16_t type; /* enum vxc_log_entry_type */
+    enum vxc_log_entry_type type;
     struct vxc_slice payload;
 };
 

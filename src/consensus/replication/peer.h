@@ -31,7 +31,7 @@ enum vxc_peer_message_type {
 
 /* Why a member could not serve as the primary, in order of severity. The values are part of the
  * peer protocol. */
-enum vxc_impairment {
+enum vxc_impairment : uint8_t {
     VXC_UNIMPAIRED,
     VXC_IMPAIRED_CLIENTS,
     VXC_IMPAIRED_REPLICATION,

@@ -56,7 +56,7 @@ enum vxc_feed_status {
 };
 
 /* What a map watch reports about an entry's previous state. Stored in the watch's row. */
-enum vxc_watch_old_value_mode {
+enum vxc_watch_old_value_mode : uint8_t {
     VXC_DETAIL_NONE = 0,
     VXC_DETAIL_EXISTED = 1,
     VXC_DETAIL_OLD_VALUE = 2, /* implies VXC_DETAIL_EXISTED */

@@ -25,7 +25,7 @@ enum { VXC_MARK_TAG = 'r' };
 #define VXC_MARK_ALL_NAMESPACES UINT64_MAX
 
 /* These numbers are stored on disk. */
-enum vxc_mark_kind {
+enum vxc_mark_kind : uint8_t {
     VXC_MARK_NAMES = 1,
     VXC_MARK_VALUES = 2,
     VXC_MARK_SESSIONS = 3,
@@ -35,7 +35,7 @@ enum vxc_mark_kind {
     VXC_MARK_KINDS_END
 };
 
-enum vxc_mark_flags {
+enum vxc_mark_flags : uint8_t {
     VXC_MARK_LOCKS = 1,      /* NAMES: also the locks, because the namespace was removed */
     VXC_MARK_EXPIRED = 2,    /* SESSIONS: they expired rather than being closed */
     VXC_MARK_NODE_ENTRY = 4, /* REGISTRATIONS: also the session's node entry */

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 struct pending_write {
-    uint8_t kind;      /* enum vxc_watch_kind */
+    enum vxc_watch_kind kind;
     uint16_t effect;   /* enum vxc_op_effect */
     uint32_t position; /* 1-based position in the list */
     struct vxc_slice name;

@@ -27,7 +27,7 @@
     "hash collision with another key that has the same first 440 bytes; use a different key"
 
 /* Stored in the kind byte, from format 7 on. */
-enum vxc_object_flags {
+enum vxc_object_flags : uint8_t {
     VXC_OBJECT_HAS_TTLS = 0x40,  /* an entry of this generation has had a TTL */
     VXC_OBJECT_TRANSIENT = 0x80, /* destroyed with its last element */
     VXC_OBJECT_FLAGS = VXC_OBJECT_HAS_TTLS | VXC_OBJECT_TRANSIENT,
@@ -35,7 +35,7 @@ enum vxc_object_flags {
 
 struct vxc_object_header {
     uint64_t generation;
-    uint8_t kind; /* enum vxc_watch_kind: MAP, SET or MULTIMAP */
+    enum vxc_watch_kind kind; /* MAP, SET or MULTIMAP */
     uint8_t flags;
     uint64_t namespace_id;
     uint64_t count; /* elements */

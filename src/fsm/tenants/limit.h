@@ -19,7 +19,7 @@ struct vxc_fsm;
     X(USER_CONNECTIONS, 2, "user-connections")                                                     \
     X(USER_SESSIONS, 3, "user-sessions")
 
-enum vxc_resource {
+enum vxc_resource : uint8_t {
 #define X(NAME, number, text) VXC_RESOURCE_##NAME = (number),
     VXC_RESOURCE_MAP(X)
 #undef X

@@ -31,7 +31,7 @@ enum { VXC_USER_HASH_SIZE = 32 };
 #define VXC_USER_KEY_PREFIX "key:"
 
 /* Flags of USER_SET in `a`. */
-enum vxc_user_set_flags {
+enum vxc_user_set_flags : uint32_t {
     VXC_USER_MUST_BE_NEW = 1,       /* VXC_EEXISTS if the user exists */
     VXC_USER_MUST_EXIST = 2,        /* VXC_ENOTFOUND if the user does not exist */
     VXC_USER_KEEP_GRANTS = 4,       /* ignore the given grants */
