@@ -131,7 +131,7 @@ enum vxc_operation {
     VXC_CALL_CONNECTION_LIST = 128,
     VXC_CALL_MAP_GET = 130,      /* name key → found value */
     VXC_CALL_MAP_CONTAINS = 131, /* name key → found */
-    VXC_CALL_MAP_PUT = 132, /* name key value ttl_ms, WANT_OLD → found value: previous value */
+    VXC_CALL_MAP_PUT = 132,      /* name key value ttl_ms, WANT_OLD → found value: previous value */
     VXC_CALL_MAP_PUT_IF_ABSENT = 133, /* name key value ttl_ms → found value: existing value */
     VXC_CALL_MAP_REMOVE = 134,        /* name key, WANT_OLD → found value: previous value */
     VXC_CALL_MAP_REMOVE_IF = 135,     /* name key expected → found: applied */
@@ -152,11 +152,11 @@ enum vxc_operation {
     VXC_CALL_SET_DESTROY = 156,
     VXC_CALL_SET_LIST = 157,
     VXC_CALL_SET_CREATE = 158,
-    VXC_CALL_MULTIMAP_PUT = 160,        /* name key value → found: added */
-    VXC_CALL_MULTIMAP_REMOVE = 161,     /* name key value → found: removed */
-    VXC_CALL_MULTIMAP_REMOVE_KEY = 162, /* name key → number of values removed */
-    VXC_CALL_MULTIMAP_GET = 163,        /* name key cursor limits → rows of (key, value), next */
-    VXC_CALL_MULTIMAP_CONTAINS_KEY = 164,   /* name key → found */
+    VXC_CALL_MULTIMAP_PUT = 160,          /* name key value → found: added */
+    VXC_CALL_MULTIMAP_REMOVE = 161,       /* name key value → found: removed */
+    VXC_CALL_MULTIMAP_REMOVE_KEY = 162,   /* name key → number of values removed */
+    VXC_CALL_MULTIMAP_GET = 163,          /* name key cursor limits → rows of (key, value), next */
+    VXC_CALL_MULTIMAP_CONTAINS_KEY = 164, /* name key → found */
     VXC_CALL_MULTIMAP_CONTAINS_VALUE = 165, /* name value → found */
     VXC_CALL_MULTIMAP_CONTAINS_ENTRY = 166, /* name key value → found */
     VXC_CALL_MULTIMAP_SIZE = 167,           /* name → number of entries */
@@ -185,29 +185,29 @@ enum vxc_operation {
     VXC_CALL_REGISTRATION_REMOVE = 201, /* name: address, key: node id, id: seq → found */
     VXC_CALL_REGISTRATION_GET = 202,    /* name: address → rows of (node id, record) */
     VXC_CALL_REGISTRATION_LIST = 204,   /* cursor limit_rows → rows of (address, …) */
-    VXC_CALL_NODE_JOIN = 210,     /* key: node id, value: info; expected: map to clear if first
+    VXC_CALL_NODE_JOIN = 210,      /* key: node id, value: info; expected: map to clear if first
                                      → rows of (node id); needs a session */
-    VXC_CALL_NODE_SET_INFO = 212, /* value: info */
-    VXC_CALL_NODE_GET = 213,      /* key: node id → found, value: info */
-    VXC_CALL_NODE_LIST = 214,     /* → rows of (node id, info) in join order */
-    VXC_CALL_NODE_LEAVE = 215,    /* → found */
-    VXC_CALL_WATCH_ADD = 220,     /* what: vxc_watched, name, key → number: watch id */
-    VXC_CALL_WATCH_REMOVE = 221,  /* id: watch id → found */
-    VXC_CALL_TRANSACTION = 240,   /* compares, then_calls, else_calls → found: compares held,
+    VXC_CALL_NODE_SET_INFO = 212,  /* value: info */
+    VXC_CALL_NODE_GET = 213,       /* key: node id → found, value: info */
+    VXC_CALL_NODE_LIST = 214,      /* → rows of (node id, info) in join order */
+    VXC_CALL_NODE_LEAVE = 215,     /* → found */
+    VXC_CALL_WATCH_ADD = 220,      /* what: vxc_watched, name, key → number: watch id */
+    VXC_CALL_WATCH_REMOVE = 221,   /* id: watch id → found */
+    VXC_CALL_TRANSACTION = 240,    /* compares, then_calls, else_calls → found: compares held,
                                      replies by vxc_reply_next() */
-    VXC_CALL_STATUS = 250,        /* → value: a JSON object */
-    VXC_CALL_DUMP = 251,          /* cursor limit_rows → rows of (database, JSON line) */
+    VXC_CALL_STATUS = 250,         /* → value: a JSON object */
+    VXC_CALL_DUMP = 251,           /* cursor limit_rows → rows of (database, JSON line) */
     VXC_CALL_SNAPSHOT_BEGIN = 260, /* what: vxc_snapshot_compression → value: vxc_snapshot_record */
     VXC_CALL_SNAPSHOT_GET = 262,   /* id → value: vxc_snapshot_record */
-    VXC_CALL_SNAPSHOT_READ = 263, /* id, number: offset, limit_bytes → value: bytes of the file */
-    VXC_CALL_SNAPSHOT_END = 264,  /* id → found: existed */
+    VXC_CALL_SNAPSHOT_READ = 263,  /* id, number: offset, limit_bytes → value: bytes of the file */
+    VXC_CALL_SNAPSHOT_END = 264,   /* id → found: existed */
     /* Cluster membership. The message of a rejected change names the remedy. Changes have no
      * sequence number, and the client does not retry them after VXC_EBUSY. */
-    VXC_CALL_MEMBER_LIST = 270,    /* → rows of (id, record); match_index only from the primary */
-    VXC_CALL_MEMBER_ADD = 272,     /* name: address, id (0: the next free one) → number: id */
-    VXC_CALL_MEMBER_PROMOTE = 273, /* id */
-    VXC_CALL_MEMBER_DEMOTE = 290,  /* id; discovery does not promote it again */
-    VXC_CALL_MEMBER_REMOVE = 274,  /* id; removal is permanent */
+    VXC_CALL_MEMBER_LIST = 270,     /* → rows of (id, record); match_index only from the primary */
+    VXC_CALL_MEMBER_ADD = 272,      /* name: address, id (0: the next free one) → number: id */
+    VXC_CALL_MEMBER_PROMOTE = 273,  /* id */
+    VXC_CALL_MEMBER_DEMOTE = 290,   /* id; discovery does not promote it again */
+    VXC_CALL_MEMBER_REMOVE = 274,   /* id; removal is permanent */
     VXC_CALL_MEMBER_TRANSFER = 275, /* id of the new primary, 0 = choose automatically */
     VXC_CALL_CHECKPOINT = 276,      /* → index at which every node writes its state */
     /* name: site. Takes the next step of a switchover; repeat it until number is 0.

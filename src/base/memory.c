@@ -3,9 +3,9 @@
 #include "base/check.h"
 #include "vxc.h"
 
-#include <stdckdint.h>
 #include <malloc.h>
 #include <stdarg.h>
+#include <stdckdint.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -376,7 +376,7 @@ int64_t vxc_client_timeout_ms(struct vxc_client *client)
     vxc_keepalive_disable(client);
     due_ms = vxc_socket_due_ms(client);
     timeout_ms = vxc_core_has_deferred_callbacks(client->core) ? 0
-                 : due_ms == UINT64_MAX                        ? -1
+                 : due_ms == UINT64_MAX ? -1
                                         : poll_timeout_ms(due_ms, vxc_client_now_ms(client));
     (void)pthread_mutex_unlock(&client->lock);
     return timeout_ms;

@@ -234,7 +234,6 @@ uint32_t vxc_cluster_list_connected_peers(const struct vxc_cluster *cluster,
 void vxc_cluster_count_members_and_links(const struct vxc_cluster *cluster, uint64_t *members,
                                          uint64_t *connected);
 
-
 /* The version negotiated with a member; 0 if it has not connected since this node started. */
 uint8_t vxc_cluster_member_protocol_version(const struct vxc_cluster *cluster, uint64_t id);
 

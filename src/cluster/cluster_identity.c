@@ -241,7 +241,7 @@ bool vxc_cluster_is_founding_without_peer(struct vxc_cluster *c, uint64_t peer)
 }
 
 void vxc_cluster_on_founding_conflict(struct vxc_cluster *c, const struct peer_identity *identity,
-                                 const char *text)
+                                      const char *text)
 {
     char by[32];
 

@@ -1,6 +1,5 @@
 #include "fsm/command.h"
 
-
 enum {
     COMMAND_HEAD_SIZE = 2 + 2, /* `op` and `present` */
     U64_FIELD_COUNT = VXC_FIELD_NAME,

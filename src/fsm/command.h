@@ -24,7 +24,7 @@
 
 /* State formats (docs/reference/format.md). VXC_OP_UPGRADE migrates a state to the latest one. */
 enum {
-    VXC_FORMAT_INITIAL = 1, /* of an empty state, until its first entry migrates it */
+    VXC_FORMAT_INITIAL = 1,    /* of an empty state, until its first entry migrates it */
     VXC_FORMAT_SERVED_MIN = 7, /* older formats are only replayed (old_formats/formats.h) */
     VXC_FORMAT_LATEST = 7,
     VXC_FORMAT_LATEST_PEER_VERSION = 8, /* peer protocol of members with the latest format */

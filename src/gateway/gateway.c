@@ -198,7 +198,8 @@ static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
     command.sequence = frame->sequence;
     command.floor = frame->floor;
     command.is_ordered = vxc_write_order_is_enforced(caller, frame->sequence);
-    if ((caller->features & VXC_FEATURE_TRANSIENT) != 0 && vxc_route_may_create_object(m, &command)) {
+    if ((caller->features & VXC_FEATURE_TRANSIENT) != 0 &&
+        vxc_route_may_create_object(m, &command)) {
         command.flags |= VXC_COMMAND_TRANSIENT;
     }
     if (m->kind == VXC_KIND_LOCK_ACQUIRE) {

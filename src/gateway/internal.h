@@ -256,10 +256,10 @@ struct vxc_caller {
     struct vxc_outbound_queue outbound;
     LIST_ENTRY(vxc_caller) subscribers_link; /* valid while outbound.subscriber != NULL */
     uint64_t features;                       /* negotiated by hello */
-    uint64_t epoch;             /* sent in the last hello reply; 0 = no hello */
-    uint32_t max_staleness_ms;  /* limit for stale reads; 0 = none */
-    LIST_ENTRY(vxc_caller) topology_link; /* valid while follows_members */
-    uint64_t produced_bytes;              /* event bytes caused while the backlog was over budget */
+    uint64_t epoch;                          /* sent in the last hello reply; 0 = no hello */
+    uint32_t max_staleness_ms;               /* limit for stale reads; 0 = none */
+    LIST_ENTRY(vxc_caller) topology_link;    /* valid while follows_members */
+    uint64_t produced_bytes; /* event bytes caused while the backlog was over budget */
     LIST_ENTRY(vxc_caller) producers_link; /* valid while produced_bytes > 0 */
     uint64_t deferred_bytes;               /* bytes of reads that wait for output space */
     unsigned pause_reasons;                /* a set of enum vxc_pause_reason */
@@ -362,8 +362,8 @@ struct vxc_gateway {
     } backlog;
     struct {
         LIST_HEAD(, vxc_caller) callers;
-        uint32_t checksum;      /* checksum of the member list last sent */
-        bool owes_cluster_id;   /* some client may not have been sent the cluster id yet */
+        uint32_t checksum;    /* checksum of the member list last sent */
+        bool owes_cluster_id; /* some client may not have been sent the cluster id yet */
         uint64_t due_ms;
     } topology;
     struct {

@@ -2,8 +2,8 @@
 
 #include "operations.h"
 
-#include <stdckdint.h>
 #include <assert.h>
+#include <stdckdint.h>
 
 /* The unread input. Simpler than struct vxc_reader, so that the compiler can optimize the decode
  * loop: a map_get costs a few nanoseconds. */

@@ -121,7 +121,6 @@ static inline bool vxc_message_has_trait(uint16_t kind, unsigned traits)
     return (vxc_op_table[vxc_message_op(kind)].traits & traits) != 0;
 }
 
-
 /* Converts a number to an optional field; UINT64_MAX means absent. */
 static inline vxc_field_OPT_U64 vxc_optional_number(uint64_t number)
 {

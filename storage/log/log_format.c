@@ -4,9 +4,9 @@
 #include "base/crc.h"
 #include "storage/log/log.h"
 
-#include <stdckdint.h>
 #include <inttypes.h>
 #include <stdarg.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -71,7 +71,7 @@ enum vxc_log_unit_kind : uint16_t {
 };
 
 struct vxc_log_unit_header {
-    uint32_t size;      /* bytes, a multiple of VXC_LOG_BLOCK_SIZE */
+    uint32_t size; /* bytes, a multiple of VXC_LOG_BLOCK_SIZE */
     enum vxc_log_unit_kind kind;
     uint32_t count;     /* number of records */
     uint32_t body_size; /* bytes of records after the header */

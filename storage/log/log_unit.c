@@ -18,7 +18,7 @@ static unsigned buffer_size_class(size_t capacity)
     unsigned class = 0;
 
     while (((size_t)LOG_UNIT_CAPACITY_MIN << class) < capacity) {
-        class ++;
+        class++;
     }
     vxc_check(class < LOG_POOL_CLASSES);
     return class;
@@ -211,7 +211,7 @@ void log_unit_deinit(struct vxc_log *log)
     while (log->units_end > log->units_begin) {
         log_unit_pop(log);
     }
-    for (unsigned class = 0; class < LOG_POOL_CLASSES; class ++) {
+    for (unsigned class = 0; class < LOG_POOL_CLASSES; class++) {
         while (log->pool[class] != NULL) {
             struct log_unit *unit = log->pool[class];
             log->pool[class] = unit->next;

@@ -42,7 +42,7 @@ struct head {
 /* Shared with the processes that a story forks, as verify does. */
 static struct counts {
     atomic_uint_fast64_t calls, failures;
-} * counts;
+} *counts;
 
 static atomic_uint_fast64_t armed_at, fail_at;
 static atomic_int_fast64_t balance;

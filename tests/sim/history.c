@@ -486,8 +486,7 @@ static uint64_t follow_overdue_values(struct history *h)
 static void check_expiries(struct history *h)
 {
     const uint64_t overdue = follow_overdue_values(h);
-    const uint64_t expected =
-        versions_expiries(h->versions) + overdue;
+    const uint64_t expected = versions_expiries(h->versions) + overdue;
     struct vxc_fsm_stats stats;
     uint64_t backlog;
 

@@ -16,7 +16,7 @@ struct ordered_write {
     uint64_t index; /* in its successful response; 0 = it has none */
     bool is_acquire;
     bool is_answered;
-    bool is_executed; /* with any result */
+    bool is_executed;   /* with any result */
     bool is_at_gateway; /* its latest attempt has reached a gateway, but not the log */
 };
 

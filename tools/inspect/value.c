@@ -5,8 +5,8 @@
 #include "tools/inspect/value_json.h"
 #include "tools/inspect/value_session.h"
 
-#include <stdckdint.h>
 #include <inttypes.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>

@@ -261,7 +261,7 @@ struct vxc_cli {
         enum vxc_option_id id;
         const char *value;
         enum vxc_option_origin origin;
-    } * given_options; /* options with values, in order, including repetitions */
+    } *given_options; /* options with values, in order, including repetitions */
     int given_count;
 
     uint64_t timeout_ms;

@@ -60,11 +60,11 @@ struct stream {
 static char rings[2][RING_SIZE];
 
 #define STREAM(number)                                                                             \
-    {                                                                                              \
-        .descriptor = (number), .ring = rings[(number) == STDERR_FILENO],                          \
-        .lock = PTHREAD_MUTEX_INITIALIZER, .has_work = PTHREAD_COND_INITIALIZER,                   \
-        .has_progress = PTHREAD_COND_INITIALIZER                                                   \
-    }
+    {.descriptor = (number),                                                                       \
+     .ring = rings[(number) == STDERR_FILENO],                                                     \
+     .lock = PTHREAD_MUTEX_INITIALIZER,                                                            \
+     .has_work = PTHREAD_COND_INITIALIZER,                                                         \
+     .has_progress = PTHREAD_COND_INITIALIZER}
 
 /* Process-wide, like stdout and stderr themselves. */
 static struct stream streams[] = {STREAM(STDOUT_FILENO), STREAM(STDERR_FILENO)};

@@ -128,7 +128,7 @@ static size_t take_escape(struct vxc_slice *string, uint8_t character[VXC_UTF8_S
     advance(string, 1);
     if (letter != 'u' || string->size < 4) {
         character[0] = is_one_of(letter, letters)
-                           ? (uint8_t) "\b\f\n\r\t"[strchr(letters, letter) - letters]
+                           ? (uint8_t)"\b\f\n\r\t"[strchr(letters, letter) - letters]
                            : letter;
         return 1;
     }

@@ -163,7 +163,7 @@ static int write_compares(const struct vxc_request *r, struct vxc_buffer *raw)
         const struct vxc_condition_on *c = &r->compares[i];
         struct vxc_message m = {.kind = VXC_KIND_COMPARE};
         m.compare = (struct vxc_msg_compare){.target = (uint16_t)c->target,
-                                             .operator=(uint8_t) c->condition,
+                                             .operator = (uint8_t)c->condition,
                                              .name = vxc_slice_of(c->name),
                                              .key = vxc_slice_of(c->key),
                                              .expected = vxc_slice_of(c->expected),

@@ -255,11 +255,10 @@ static void request_pieces(struct vxc_fetch *f)
                range.begin + VXC_SNAPSHOT_BUFFER_BYTES) {
         struct vxc_message m = {.kind = VXC_KIND_PEER_IMAGE_READ};
 
-        m.peer_image_read = (struct vxc_msg_peer_image_read){
-            .image = f->snapshot_id,
-            .offset = f->requested_end,
-            .size = VXC_PEER_SNAPSHOT_READ_SIZE,
-            .stored = range.begin};
+        m.peer_image_read = (struct vxc_msg_peer_image_read){.image = f->snapshot_id,
+                                                             .offset = f->requested_end,
+                                                             .size = VXC_PEER_SNAPSHOT_READ_SIZE,
+                                                             .stored = range.begin};
         if (f->options.send(f->options.data, f->peer, &m) != 0) {
             return; /* retried later */
         }
@@ -346,7 +345,7 @@ static void on_piece(struct vxc_fetch *f, uint64_t offset, struct vxc_slice piec
         return;
     }
     (void)vxc_spool_put(f->unpacker.spool, piece.data, piece.size, NULL); /* it fits */
-    if (piece.size == 0) { /* marks the end */
+    if (piece.size == 0) {                                                /* marks the end */
         end_stream(f);
     } else {
         f->requested_ms = now_ms(f); /* more pieces are in flight */

@@ -43,7 +43,7 @@ struct receiving_peer {
     /* The transfer. */
     bool is_waiting; /* the request `want` has not been answered with a snapshot id yet */
     struct vxc_msg_peer_image_want want;
-    uint64_t id; /* of its snapshot job; 0 = none */
+    uint64_t id;                         /* of its snapshot job; 0 = none */
     uint64_t state_bytes;                /* size of the state when the job began */
     struct vxc_snapshot_job_status view; /* `metadata` is valid only within a turn */
     uint64_t snapshot_index;             /* the snapshot's last entry; 0 = not known yet */

@@ -18,7 +18,11 @@
 
 enum { VXC_CONFIGURATION_MEMBERS_MAX = 16 }; /* 5 voters, their 5 replacements, and a margin */
 
-enum vxc_member_role : uint8_t { VXC_MEMBER_STANDBY = 0, VXC_MEMBER_VOTER = 1, VXC_MEMBER_SPARE = 2 };
+enum vxc_member_role : uint8_t {
+    VXC_MEMBER_STANDBY = 0,
+    VXC_MEMBER_VOTER = 1,
+    VXC_MEMBER_SPARE = 2
+};
 
 struct vxc_configuration {
     uint32_t count;

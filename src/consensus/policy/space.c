@@ -110,7 +110,7 @@ enum vxc_space_verdict vxc_space_check(const struct vxc_space *space,
 {
     const uint64_t copies = vxc_min_u64(backlog->rows * space->state.page_size, space->state.live);
     const uint64_t pending = vxc_sub_saturating(copies + backlog_growth_bytes(backlog),
-                                            space->state.reserve / OVERDRAFT_DIVISOR);
+                                                space->state.reserve / OVERDRAFT_DIVISOR);
     const uint64_t log_excess =
         space->log_dropped +
         (space->log_can_shrink ? vxc_sub_saturating(space->log, LOG_SEGMENTS * space->segment) : 0);
@@ -159,15 +159,15 @@ uint64_t vxc_space_state_bytes(const struct vxc_space *space,
 uint64_t vxc_space_headroom(const struct vxc_space *space)
 {
     return vxc_sub_saturating(available_bytes(space, primary_extra_margin_bytes(space)),
-                          space->state.reserve + VXC_DISK_HYSTERESIS_BYTES);
+                              space->state.reserve + VXC_DISK_HYSTERESIS_BYTES);
 }
 
 uint64_t vxc_space_shortfall(const struct vxc_space *space)
 {
     return vxc_sub_saturating(reserved_free_bytes(space, primary_extra_margin_bytes(space)) +
-                              space->state.reserve + VXC_DISK_HYSTERESIS_BYTES,
-                          space->state.disk_free + space->state.preallocated +
-                              space->state.reusable);
+                                  space->state.reserve + VXC_DISK_HYSTERESIS_BYTES,
+                              space->state.disk_free + space->state.preallocated +
+                                  space->state.reusable);
 }
 
 bool vxc_space_is_limited_by_lmdb_map(const struct vxc_space *space)
@@ -200,7 +200,7 @@ uint64_t vxc_space_retained_log_bytes_max(const struct vxc_space *space, uint64_
     const uint64_t unused = log_headroom(space);
 
     return vxc_sub_saturating(unused + space->log_dropped + trailing,
-                          2 * LOG_SEGMENTS * space->segment + wanted) /
+                              2 * LOG_SEGMENTS * space->segment + wanted) /
            2;
 }
 

@@ -91,9 +91,10 @@ bool vxc_time_record_needs_refresh(const struct vxc_time_record *record,
                                    const struct vxc_clock_reading *now)
 {
     const uint64_t expected_us =
-        record->reading.wall_us + vxc_sub_saturating(now->boot_ns, record->reading.boot_ns) / NS_PER_US;
-    const uint64_t step_us =
-        vxc_sub_saturating(expected_us, now->wall_us) + vxc_sub_saturating(now->wall_us, expected_us);
+        record->reading.wall_us +
+        vxc_sub_saturating(now->boot_ns, record->reading.boot_ns) / NS_PER_US;
+    const uint64_t step_us = vxc_sub_saturating(expected_us, now->wall_us) +
+                             vxc_sub_saturating(now->wall_us, expected_us);
 
     return last->term != record->entry.term || last->compacted != record->entry.compacted ||
            last->stamp_ms > record->entry.stamp_ms + VXC_TIME_RECORD_SPAN_MS / 2 ||

@@ -339,9 +339,9 @@ struct vxc_replica {
     uint64_t leader;
 
     /* progress of this node's term as primary */
-    uint64_t noop_index;      /* the term's first entry; 0 = not written yet */
+    uint64_t noop_index;  /* the term's first entry; 0 = not written yet */
     uint64_t setup_index; /* the last entry with BOOTSTRAP or UPGRADE; 0 = none */
-    bool ready;               /* see vxc_replica_is_ready() */
+    bool ready;           /* see vxc_replica_is_ready() */
 
     /* ---- applying entries ---- */
     uint64_t applied_index; /* the last fully applied entry */

@@ -50,7 +50,7 @@ struct vxc_proposals {
     struct {
         uint64_t index, term, bytes, ops;
         uint32_t count;
-    } * entries; /* ring of VXC_PROPOSAL_ENTRIES_MAX */
+    } *entries; /* ring of VXC_PROPOSAL_ENTRIES_MAX */
     uint64_t entries_head, entries_tail;
     uint64_t submitted_bytes, submitted_ops;
     uint64_t applied_bytes; /* total bytes of applied entries */

@@ -141,8 +141,9 @@ struct vxc_table_scan *vxc_deadlines_scan_map_at_time(struct vxc_fsm *fsm, uint6
 {
     struct vxc_row_key prefix;
 
-    vxc_deadline_row_key(fsm->format, (struct vxc_deadline){.due_ms = due_ms, .kind = VXC_DEADLINE_MAP_ENTRY},
-               &prefix);
+    vxc_deadline_row_key(fsm->format,
+                         (struct vxc_deadline){.due_ms = due_ms, .kind = VXC_DEADLINE_MAP_ENTRY},
+                         &prefix);
     vxc_row_key_append_u64(&prefix, map);
     vxc_row_key_append_u64(&prefix, generation);
     return vxc_table_scan_open(fsm->table, VXC_DB_DEADLINES, vxc_row_key_slice(&prefix),
@@ -288,8 +289,8 @@ void vxc_deadlines_apply_expire(struct vxc_fsm *fsm, const struct vxc_command *c
 
 /* ---- obsolete deadlines ---- */
 
-uint32_t vxc_deadlines_sweep(struct vxc_fsm *fsm, struct vxc_row_key *last,
-                                         uint32_t count, uint32_t removals_max)
+uint32_t vxc_deadlines_sweep(struct vxc_fsm *fsm, struct vxc_row_key *last, uint32_t count,
+                             uint32_t removals_max)
 {
     struct vxc_table_scan *scan = vxc_table_scan_open(
         fsm->table, VXC_DB_DEADLINES, vxc_slice(NULL, 0), vxc_row_key_slice(last), last->size != 0);

@@ -28,7 +28,6 @@ struct vxc_table_scan *vxc_deadlines_scan_map_at_time(struct vxc_fsm *fsm, uint6
 /* Finds the earliest deadlines, at startup or after migrating to format 6. */
 void vxc_deadlines_load(struct vxc_fsm *fsm);
 
-
 /* Called at the start of a log entry: advances fsm->time_ms toward fsm->stamp_ms, and processes the
  * deadlines that are due. */
 void vxc_deadlines_reap(struct vxc_fsm *fsm, uint8_t entry_flags);

@@ -15,8 +15,8 @@
  */
 #include "fsm/objects/element.h"
 
-#include "base/minmax.h"
 #include "base/check.h"
+#include "base/minmax.h"
 #include "base/planted.h"
 #include "fsm/expiry/horizon.h"
 #include "fsm/objects/skip_cache.h"
@@ -65,9 +65,8 @@ bool vxc_map_check_ttl(const struct vxc_fsm *fsm, int64_t ttl_ms, struct vxc_res
         return true;
     }
     vxc_result_fail(result, VXC_EINVAL,
-                    ttl_ms == VXC_COMMAND_KEEP_TTL
-                        ? VXC_TEXT_OLD_FORMAT
-                        : "the TTL is negative or too long");
+                    ttl_ms == VXC_COMMAND_KEEP_TTL ? VXC_TEXT_OLD_FORMAT
+                                                   : "the TTL is negative or too long");
     return false;
 }
 

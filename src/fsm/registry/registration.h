@@ -13,7 +13,7 @@ struct vxc_wanted_registrations {
         struct vxc_slice node_id;
         uint64_t seq;
         struct vxc_slice data;
-    } * adds;
+    } *adds;
     size_t count;
 };
 

@@ -381,7 +381,8 @@ static int check_lists(const struct vxc_fsm *fsm, const struct vxc_command *comm
 {
     const char *text = read_and_validate_lists(command, lists);
 
-    if (text == NULL && fsm->format < VXC_FORMAT_ACCESS && vxc_user_set_needs_format_3(command, lists)) {
+    if (text == NULL && fsm->format < VXC_FORMAT_ACCESS &&
+        vxc_user_set_needs_format_3(command, lists)) {
         text = VXC_TEXT_OLD_FORMAT;
     }
     if (text != NULL) {

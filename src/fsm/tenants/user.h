@@ -69,7 +69,6 @@ int vxc_grant_decode(struct vxc_slice item, struct vxc_grant *grant);
 /* Appends the `value` of a USER_SET. */
 int vxc_user_lists_encode(const struct vxc_user_lists *lists, struct vxc_buffer *out);
 
-
 /* Returns 0 or VXC_ENOTFOUND. */
 int vxc_fsm_user(struct vxc_fsm *fsm, struct vxc_slice name, struct vxc_user_view *view);
 struct vxc_certificate_owner {

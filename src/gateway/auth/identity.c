@@ -401,4 +401,3 @@ const char *vxc_identity_change_reason(const struct vxc_caller *caller)
     }
     return NULL;
 }
-

@@ -260,7 +260,8 @@ int vxc_route_transaction_kinds(const struct vxc_message *m, struct vxc_buffer *
 /* A member exits on an operation that it does not know, and requests are not checked against the
  * state format. The first operation of a later format must add that check. */
 #define X(NAME, number, text, OBJECT, PERMISSION, EFFECT, SPACE, AUDIT, NEST, format, traits)      \
-    static_assert(format <= VXC_FORMAT_SERVED_MIN, #NAME ": refuse it until the state has migrated");
+    static_assert(format <= VXC_FORMAT_SERVED_MIN,                                                 \
+                  #NAME ": refuse it until the state has migrated");
 #include "base/operation.def"
 #undef X
 

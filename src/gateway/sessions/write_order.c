@@ -9,8 +9,7 @@
 
 bool vxc_write_order_is_enforced(const struct vxc_caller *caller, uint64_t sequence)
 {
-    return sequence != 0 &&
-           (caller->features & VXC_FEATURE_ORDER) != 0 &&
+    return sequence != 0 && (caller->features & VXC_FEATURE_ORDER) != 0 &&
            !VXC_PLANTED(order_not_enforced);
 }
 

@@ -15,10 +15,8 @@
 #define MEMORY_MIB_MAX (UINT64_MAX >> 20)
 
 #define FIELD(name)                                                                                \
-    {                                                                                              \
-        offsetof(struct vxc_node_options, name), offsetof(struct vxc_config, name),                \
-            sizeof((struct vxc_config *)NULL)->name                                                \
-    }
+    {offsetof(struct vxc_node_options, name), offsetof(struct vxc_config, name),                   \
+     sizeof((struct vxc_config *)NULL)->name}
 
 static const struct {
     size_t in_struct, in_config, size;

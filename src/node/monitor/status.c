@@ -295,8 +295,7 @@ static bool is_catching_up(const struct vxc_node *n, const struct replica_view *
     if (n->state == VXC_STATE_INSTALLING || r->replica.primary_id == 0) {
         return true;
     }
-    return !r->is_primary &&
-           r->lag_ms > VXC_HEALTH_STARTED_LAG_MS + n->options.election_timeout_ms;
+    return !r->is_primary && r->lag_ms > VXC_HEALTH_STARTED_LAG_MS + n->options.election_timeout_ms;
 }
 
 static void put_sites(struct writer *w, const struct vxc_node *n, const struct replica_view *r)

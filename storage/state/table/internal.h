@@ -36,11 +36,11 @@ struct vxc_row {
     uint32_t value_size;
     uint16_t key_size : 14;
     uint16_t deleted : 1; /* a tombstone */
-    uint16_t
-        is_external : 1; /* the inline buffer holds a pointer to a struct vxc_row_external_buffer */
-    uint8_t size_class;  /* encodes the size of the allocation */
-    uint8_t flags;       /* loop thread only, so it shares no byte with the other fields */
-    uint8_t data[];      /* the key, then the inline value buffer */
+    uint16_t is_external
+        : 1;            /* the inline buffer holds a pointer to a struct vxc_row_external_buffer */
+    uint8_t size_class; /* encodes the size of the allocation */
+    uint8_t flags;      /* loop thread only, so it shares no byte with the other fields */
+    uint8_t data[];     /* the key, then the inline value buffer */
 };
 
 struct vxc_row_external_buffer {

@@ -222,7 +222,7 @@ static void fill_transaction(struct draft *d, struct vxc_msg_transaction *transa
     d->request->levels[0] = LEVEL_READ;
     m.compare =
         (struct vxc_msg_compare){.target = VXC_KIND_MAP_GET,
-                                 .operator= VXC_COMPARE_EXISTS,
+                                 .operator = VXC_COMPARE_EXISTS,
                                  .name = vxc_slice_of_string(object_names[d->request->objects[0]]),
                                  .key = vxc_slice_of_string("k0")};
     add_message(&d->lists[0], &transaction->compares, &m, true);

@@ -125,8 +125,7 @@ void sites_record(struct node *node)
     struct sites *sites = world->sites;
     node_set members;
 
-    if (!vxc_replica_is_ready(node->replica) ||
-        world->now_ns < sites->record_due_ns[node->id]) {
+    if (!vxc_replica_is_ready(node->replica) || world->now_ns < sites->record_due_ns[node->id]) {
         return;
     }
     sites->record_due_ns[node->id] = world->now_ns + RECORD_RETRY_MS * SIM_MS;

@@ -117,9 +117,14 @@ static void a_hello_with_future_versions_and_extra_fields_is_parsed(void **state
     static const struct {
         uint8_t min, max;
         int code;
-    } cases[] = {
-        {1, 8, 0},           {8, 8, 0},           {0, 255, 0},         {8, 9, 0},
-        {1, 1, VXC_EVERSION}, {1, 7, VXC_EVERSION}, {9, 9, VXC_EVERSION}, {9, 255, VXC_EVERSION}};
+    } cases[] = {{1, 8, 0},
+                 {8, 8, 0},
+                 {0, 255, 0},
+                 {8, 9, 0},
+                 {1, 1, VXC_EVERSION},
+                 {1, 7, VXC_EVERSION},
+                 {9, 9, VXC_EVERSION},
+                 {9, 255, VXC_EVERSION}};
     (void)state;
     make_world(NULL, NODES);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -137,8 +142,7 @@ static void a_hello_with_future_versions_and_extra_fields_is_parsed(void **state
         assert_int_equal(vxc_frame_finish(&c.out, at), 0);
         assert_true(caller_send(&c, c.out.data, c.out.size));
         assert_int_equal(answer(&c, VXC_KIND_PEER_CHALLENGE, &m, &p), cases[i].code);
-        assert_true(cases[i].code == 0 ||
-                    strstr(p.text, "upgrade the older member"));
+        assert_true(cases[i].code == 0 || strstr(p.text, "upgrade the older member"));
         caller_hang_up(&c);
     }
     end_world();

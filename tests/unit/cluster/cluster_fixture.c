@@ -249,7 +249,7 @@ const struct vxc_message *hello_of(struct person *p)
 }
 
 static void hmac(const char *secret, const char *word, const struct vxc_buffer *transcript,
-          uint8_t proof[32])
+                 uint8_t proof[32])
 {
     struct vxc_buffer all = {0};
     unsigned size = 0;

@@ -211,10 +211,7 @@ static void set_topology(struct bounds_state *s)
 
 /* ---- the cases ---- */
 
-#define CASE(NAME, state, ...)                                                                     \
-    {                                                                                              \
-        .op = VXC_OP_##NAME, .parts = (state), __VA_ARGS__                                         \
-    }
+#define CASE(NAME, state, ...) {.op = VXC_OP_##NAME, .parts = (state), __VA_ARGS__}
 
 /* Those with plain fields also run in the variants of check_variants(). */
 static const struct bounds_case cases[] = {

@@ -474,10 +474,7 @@ static void overlapping_removals(struct bulk *b, unsigned first)
     }
 }
 
-#define CHURN(function, ...)                                                                       \
-    {                                                                                              \
-        .name = #function, .round = (function), __VA_ARGS__                                        \
-    }
+#define CHURN(function, ...) {.name = #function, .round = (function), __VA_ARGS__}
 
 static const struct churn churns[] = {
     CHURN(map_entries, .leaves_work = false),

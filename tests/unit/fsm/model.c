@@ -301,8 +301,8 @@ static bool compare_holds(struct model *m, const struct vxc_command *c)
             : c->flags == VXC_COMPARE_NOT_EQUAL ? !equal
             : c->flags == VXC_COMPARE_EXISTS    ? answer.result.found
             : c->flags == VXC_COMPARE_ABSENT    ? !answer.result.found
-            : c->flags == VXC_COMPARE_LESS      ? answer.result.number < (int64_t)c->b
-                                                : answer.result.number > (int64_t)c->b;
+                                                : c->flags == VXC_COMPARE_LESS
+                ? answer.result.number<(int64_t)c->b : answer.result.number>(int64_t) c->b;
     vxc_buffer_free(&answer.value);
     return holds;
 }

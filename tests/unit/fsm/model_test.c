@@ -17,10 +17,10 @@
 
 #include <cmocka.h>
 
-#include "fsm/old_formats/formats.h"
 #include "fsm/expiry/expiry.h"
 #include "fsm/expiry/reclaim.h"
 #include "fsm/fsm.h"
+#include "fsm/old_formats/formats.h"
 #include "fsm/tenants/limit.h"
 #include "fsm/tenants/user.h"
 #include "lib/environment.h"

@@ -24,8 +24,8 @@ static void every_operation_is_implemented(void **state)
 static void a_new_write_operation_requires_an_unreleased_state_format(void **state)
 {
     enum { LAST_RELEASED_FORMAT = 7 };
-    static const uint16_t released[][2] = {{1, 28}, {30, 34}, {40, 45}, {50, 53},
-                                           {60, 64}, {70, 72}, {80, 82}, {90, 92}, {100, 101}};
+    static const uint16_t released[][2] = {{1, 28},  {30, 34}, {40, 45}, {50, 53},  {60, 64},
+                                           {70, 72}, {80, 82}, {90, 92}, {100, 101}};
 
     (void)state;
     for (uint16_t op = 0; op < VXC_OP_NUMBERS; op++) {

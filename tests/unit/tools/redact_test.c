@@ -34,9 +34,8 @@ static void the_row_key_in_a_corruption_error_is_tagged_so_that_it_can_be_redact
 /* The status reports why the last backup failed, which can be a corrupt row. */
 static void row_keys_are_redacted_from_error_texts_at_any_depth_of_a_json_document(void **state)
 {
-    json_t *status =
-        json_pack("{s:[{s:{s:s}}, s, i]}", "members", "backup", "trouble",
-                  "reworded " VXC_ERROR_KEY_FIELD "private", "intact", 7);
+    json_t *status = json_pack("{s:[{s:{s:s}}, s, i]}", "members", "backup", "trouble",
+                               "reworded " VXC_ERROR_KEY_FIELD "private", "intact", 7);
 
     (void)state;
     assert_true(vxc_redact_json(status));

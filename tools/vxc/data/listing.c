@@ -22,11 +22,11 @@ enum column {
 
 enum { COLUMNS_MAX = 4 };
 
-static const char *const column_names[] = {
-    [COLUMN_KEY] = "key",     [COLUMN_KEY_TYPE] = "type",   [COLUMN_MEMBER] = "value",
-    [COLUMN_VALUE] = "value", [COLUMN_VALUE_TYPE] = "type", [COLUMN_TTL] = "ttl",
-    [COLUMN_NAME] = "name",   [COLUMN_SIZE] = "size",       [COLUMN_BYTES] = "bytes",
-    [COLUMN_NUMBER] = "value"};
+static const char *const column_names[] = {[COLUMN_KEY] = "key",         [COLUMN_KEY_TYPE] = "type",
+                                           [COLUMN_MEMBER] = "value",    [COLUMN_VALUE] = "value",
+                                           [COLUMN_VALUE_TYPE] = "type", [COLUMN_TTL] = "ttl",
+                                           [COLUMN_NAME] = "name",       [COLUMN_SIZE] = "size",
+                                           [COLUMN_BYTES] = "bytes",     [COLUMN_NUMBER] = "value"};
 
 /* Indexed by enum vxc_show_reply_format. Types and TTLs appear only in a terminal table. */
 static const struct layout {

@@ -139,12 +139,11 @@ const struct vxc_cli_command vxc_site_commands[] = {
     {.name = "status",
      .arguments = "",
      .help = "show the role, members and replication lag of each site",
-     .details =
-         "Polls all members concurrently and needs no primary. A site is \"active\" if it "
-         "has all voters, \"voting\" if it has some, and otherwise \"standby\". Its lag is "
-         "an upper bound of how far a majority of its members is behind the primary.\n"
-         "Warns about a lagging site, an incomplete switchover or failover, and nodes in an "
-         "older epoch.",
+     .details = "Polls all members concurrently and needs no primary. A site is \"active\" if it "
+                "has all voters, \"voting\" if it has some, and otherwise \"standby\". Its lag is "
+                "an upper bound of how far a majority of its members is behind the primary.\n"
+                "Warns about a lagging site, an incomplete switchover or failover, and nodes in an "
+                "older epoch.",
      .example = "vxc site status\n"
                 "vxc site status -o json | jq '.sites[].lag_ms'",
      .option_help =

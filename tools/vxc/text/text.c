@@ -4,8 +4,8 @@
 #include "base/system/clock.h"
 #include "base/text/edit_distance.h"
 
-#include <stdckdint.h>
 #include <errno.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>

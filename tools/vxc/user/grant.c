@@ -17,7 +17,7 @@ static int parse_namespace(const char **text, struct vxc_buffer *out)
 
     while (rv == 0 && **text != '\0' && **text != '/') {
         *text += (*text)[0] == '\\' && (*text)[1] == '/' ? 1 : 0;
-        rv = vxc_buffer_put_u8(out, (uint8_t) * (*text)++);
+        rv = vxc_buffer_put_u8(out, (uint8_t)*(*text)++);
     }
     return rv;
 }

@@ -576,12 +576,13 @@ int vxc_replica_failover(struct vxc_replica *replica, const char *site, uint32_t
 
     (void)vxc_replica_scan_log_for_sites(replica, UINT64_MAX); /* scans to the end */
     if (!vxc_replica_has_sites(replica)) {
-        return vxc_error_set(err, VXC_EUNSUPPORTED,
-                             "the state of node %" PRIu64
-                             " has no sites: it was written by a release without them, or this node "
-                             "never caught up; try another member of the site, or restore a "
-                             "snapshot (docs/operators/recovery.md)",
-                             replica->options.node_id);
+        return vxc_error_set(
+            err, VXC_EUNSUPPORTED,
+            "the state of node %" PRIu64
+            " has no sites: it was written by a release without them, or this node "
+            "never caught up; try another member of the site, or restore a "
+            "snapshot (docs/operators/recovery.md)",
+            replica->options.node_id);
     }
     rv = vxc_replica_check_site_exists(replica, site, err);
     if (rv == 0 && strcmp(site, own_site(replica)) != 0) {

@@ -29,14 +29,13 @@ static int tear_down(void **state)
 
 static struct vxc_message hello_of(struct node node)
 {
-    return (struct vxc_message){
-        .kind = VXC_KIND_HELLO_REPLY,
-        .hello_reply = {.features = node.features,
-                        .node_id = 5,
-                        .cluster_id =
-                            vxc_slice_of_string(node.has_cluster_id ? "0123456789abcdef" : ""),
-                        .server_version = vxc_slice_of_string("0.4.0"),
-                        .primary = node.is_primary}};
+    return (struct vxc_message){.kind = VXC_KIND_HELLO_REPLY,
+                                .hello_reply = {.features = node.features,
+                                                .node_id = 5,
+                                                .cluster_id = vxc_slice_of_string(
+                                                    node.has_cluster_id ? "0123456789abcdef" : ""),
+                                                .server_version = vxc_slice_of_string("0.4.0"),
+                                                .primary = node.is_primary}};
 }
 
 static int greet(struct node node)

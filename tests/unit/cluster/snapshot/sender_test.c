@@ -36,8 +36,8 @@ struct world {
     int question_count[PEERS];
     struct parcel parcels[PEERS][QUEUE_MAX];
     int parcel_count[PEERS];
-    bool full;         /* the connection takes no pieces */
-    bool remote;       /* the peers are standbys in another site */
+    bool full;   /* the connection takes no pieces */
+    bool remote; /* the peers are standbys in another site */
     bool low_on_space;
     bool is_redundant;    /* the cluster can do without the peers */
     uint64_t match_index; /* of the first peer; 0 = it is not a member */
@@ -298,8 +298,7 @@ static void put_random(struct world *w, int count)
     }
 }
 
-static void
-snapshots_are_streamed_under_load_without_a_file(void **state)
+static void snapshots_are_streamed_under_load_without_a_file(void **state)
 {
     struct world w;
     char path[230];
@@ -851,8 +850,7 @@ static void an_urgent_transfer_is_not_throttled(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(
-            snapshots_are_streamed_under_load_without_a_file),
+        cmocka_unit_test(snapshots_are_streamed_under_load_without_a_file),
         cmocka_unit_test(
             a_restarted_receiver_resumes_its_snapshot_only_if_it_kept_the_partial_download),
         cmocka_unit_test(the_log_after_a_snapshot_is_retained_until_the_snapshot_is_idle),

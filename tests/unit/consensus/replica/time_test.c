@@ -236,7 +236,7 @@ static void cluster_time_includes_periods_without_a_quorum(void **state)
 
 static void cluster_time_includes_downtime_without_a_reboot(void **state)
 {
-    void (*const ends[])(struct cluster * c) = {stop_all, kill_all};
+    void (*const ends[])(struct cluster *c) = {stop_all, kill_all};
     struct run r;
 
     (void)state;

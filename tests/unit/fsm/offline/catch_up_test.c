@@ -164,7 +164,7 @@ static void a_long_log_is_applied_in_several_store_commits(void **state)
     enum { ENTRIES = 5, COMMANDS = 30000 };
     struct world *w = *state;
     struct vxc_command *commands = calloc(COMMANDS, sizeof *commands);
-    char(*keys)[16] = calloc(COMMANDS, sizeof *keys);
+    char (*keys)[16] = calloc(COMMANDS, sizeof *keys);
     struct vxc_store_stats stats;
 
     assert_non_null(commands);

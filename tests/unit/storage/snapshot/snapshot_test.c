@@ -149,7 +149,7 @@ static void fill(struct vxc_store *store, uint64_t id, uint32_t count, uint64_t 
                                   .configuration_index = 1,
                                   .configuration = vxc_slice_of_string("conf")};
     struct vxc_row_key *keys = calloc(count + 1, sizeof *keys);
-    uint8_t(*values)[32] = calloc(count + 1, sizeof *values);
+    uint8_t (*values)[32] = calloc(count + 1, sizeof *values);
 
     for (uint32_t i = 0; i <= count; i++) {
         vxc_row_key_begin(&keys[i]);

@@ -8,10 +8,7 @@
 
 #include <cmocka.h>
 
-#define S(literal)                                                                                 \
-    {                                                                                              \
-        (const uint8_t *)(literal), sizeof(literal) - 1                                            \
-    }
+#define S(literal) {(const uint8_t *)(literal), sizeof(literal) - 1}
 
 static void a_map_entry_round_trips(void **state)
 {
