@@ -8,7 +8,6 @@
 #define VXC_BASE_BYTES_H
 
 #include <endian.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>

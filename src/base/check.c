@@ -39,8 +39,8 @@ static void print_stack(void *const *stack, int depth)
     }
 }
 
-_Noreturn void vxc_check_failed(const char *condition, const char *file, int line,
-                                const char *function)
+[[noreturn]] void vxc_check_failed(const char *condition, const char *file, int line,
+                                   const char *function)
 {
     char text[VXC_ASYNC_OUTPUT_SIZE_MAX];
     void *stack[STACK_DEPTH_MAX];
@@ -93,10 +93,10 @@ static void run_hooks(void)
 /* ---- fatal errors ---- */
 
 /* Skips atexit handlers: after a disk failure, only the fatal hooks may touch files. */
-static _Noreturn void exit_process(int status, const char *format, va_list args)
+[[noreturn]] static void exit_process(int status, const char *format, va_list args)
     __attribute__((format(printf, 2, 0)));
 
-static _Noreturn void exit_process(int status, const char *format, va_list args)
+[[noreturn]] static void exit_process(int status, const char *format, va_list args)
 {
     static const char intro[] = "vxc: fatal: ";
     char line[VXC_ASYNC_OUTPUT_SIZE_MAX]; /* fits paths and LMDB's message */
@@ -115,7 +115,7 @@ static _Noreturn void exit_process(int status, const char *format, va_list args)
     _exit(status);
 }
 
-_Noreturn void vxc_fatal(const char *format, ...)
+[[noreturn]] void vxc_fatal(const char *format, ...)
 {
     va_list args;
 
@@ -123,7 +123,7 @@ _Noreturn void vxc_fatal(const char *format, ...)
     exit_process(FATAL_EXIT_STATUS, format, args);
 }
 
-_Noreturn void vxc_fatal_corruption(const char *format, ...)
+[[noreturn]] void vxc_fatal_corruption(const char *format, ...)
 {
     va_list args;
 

@@ -4,7 +4,6 @@
 #ifndef VXC_BASE_CHECK_H
 #define VXC_BASE_CHECK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Exempts a large local on a hot path from automatic zeroing (-ftrivial-auto-var-init). It must be
@@ -56,16 +55,17 @@ static inline bool vxc_invariant_scan_is_due(uint64_t step, uint64_t items)
 }
 
 /* Prints the expression, its location and a stack trace to stderr, then aborts. */
-_Noreturn void vxc_check_failed(const char *condition, const char *file, int line,
-                                const char *function);
+[[noreturn]] void vxc_check_failed(const char *condition, const char *file, int line,
+                                   const char *function);
 
 /* Prints the message and exits after an unrecoverable failure, such as a failed flush. Exit status
  * 70 makes a supervisor restart the process. */
-_Noreturn void vxc_fatal(const char *format, ...) __attribute__((format(printf, 1, 2)));
+[[noreturn]] void vxc_fatal(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* Like vxc_fatal(), for corrupt stored data. Exits with status 6, because a restart will not
  * help. */
-_Noreturn void vxc_fatal_corruption(const char *format, ...) __attribute__((format(printf, 1, 2)));
+[[noreturn]] void vxc_fatal_corruption(const char *format, ...)
+    __attribute__((format(printf, 1, 2)));
 
 /* A cleanup, such as removing incomplete files, that vxc_fatal or vxc_fatal_corruption runs after
  * printing the message, while other threads still run. `run` may only make system calls, because

@@ -9,7 +9,6 @@
 #include "vxc/error.h"
 
 #include <stdarg.h>
-#include <stdbool.h>
 
 /* The field that holds a user's key in an error text. vxc debug removes what follows it. */
 #define VXC_ERROR_KEY_FIELD "raw="

@@ -7,7 +7,7 @@
 #ifndef VXC_BASE_LIMITS_H
 #define VXC_BASE_LIMITS_H
 
-#include <assert.h>
+#include <stdint.h>
 
 #define VXC_KIB 1024u
 #define VXC_MIB (1024u * 1024u)

@@ -7,7 +7,6 @@
 #ifndef VXC_BASE_MEMORY_H
 #define VXC_BASE_MEMORY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct vxc_allocator; /* defined in include/vxc.h */

@@ -1,7 +1,5 @@
 #include "base/operation.h"
 
-#include <assert.h>
-
 /* Abbreviations used in operation.def. */
 enum {
     VXC_WRITE_NONE = VXC_WRITE_CLASSES,

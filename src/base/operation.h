@@ -5,7 +5,6 @@
 
 #include "base/permission.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -10,7 +10,6 @@
 #define VXC_BASE_PLANTED_H
 
 #ifdef VXC_PLANTED_BUILD
-#include <stdbool.h>
 
 bool vxc_planted(const char *name);
 #define VXC_PLANTED(name) vxc_planted(#name)

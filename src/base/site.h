@@ -13,7 +13,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define VXC_SITE_DEFAULT "default" /* site of a member that has none configured */

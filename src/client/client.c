@@ -17,7 +17,7 @@
 #define TIMEOUT_MS_MAX     ((uint64_t)INT64_MAX / 2) /* keeps deadlines from overflowing */
 
 /* Why this thread's last attempt to create a client failed. */
-static _Thread_local struct vxc_error create_error;
+static thread_local struct vxc_error create_error;
 
 static void lock(struct vxc_client *client)
 {
@@ -897,7 +897,7 @@ int64_t vxc_client_silence_ms(struct vxc_client *client)
 
 const char *vxc_client_endpoint(struct vxc_client *client)
 {
-    static _Thread_local char text[sizeof client->endpoint_text];
+    static thread_local char text[sizeof client->endpoint_text];
 
     lock(client);
     memcpy(text, client->endpoint_text, sizeof text);
@@ -907,7 +907,7 @@ const char *vxc_client_endpoint(struct vxc_client *client)
 
 const char *vxc_client_message(struct vxc_client *client)
 {
-    static _Thread_local char text[VXC_ERROR_TEXT_MAX];
+    static thread_local char text[VXC_ERROR_TEXT_MAX];
 
     if (client == NULL) {
         return create_error.text;

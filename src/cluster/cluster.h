@@ -46,7 +46,6 @@
 #include "fsm/fsm.h"
 #include "net/listener.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct vxc_cluster;

@@ -6,7 +6,6 @@
 #include "net/dial.h"
 #include "tls/stream.h"
 
-#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

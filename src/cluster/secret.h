@@ -6,7 +6,6 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
-#include <stdbool.h>
 #include <sys/stat.h>
 
 /* Appends the file's contents, without trailing newlines. VXC_EINVAL if the file is missing, not a

@@ -19,7 +19,6 @@
 #include "base/limits.h"
 #include "base/operation.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* State formats (docs/reference/format.md). VXC_OP_UPGRADE migrates a state to the latest one. */

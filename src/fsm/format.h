@@ -4,7 +4,6 @@
 
 #include "fsm/command.h"
 
-#include <assert.h>
 #include <stdint.h>
 
 /* The highest peer protocol version of a member that supports this format and no later one. */

@@ -41,7 +41,6 @@
 #include "net/conn.h"
 #include "wire/message.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct vxc_gateway;

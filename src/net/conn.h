@@ -20,7 +20,6 @@
 #include "base/bytes.h"
 #include "wire/frame.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define VXC_CONN_PREFETCH_FRAMES 16u /* frames by which on_prefetch runs ahead of on_frame */

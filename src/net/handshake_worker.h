@@ -17,7 +17,6 @@
 #include "base/error.h"
 #include "tls/stream.h"
 
-#include <stdbool.h>
 #include <sys/queue.h>
 #include <uv.h>
 

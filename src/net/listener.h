@@ -15,7 +15,6 @@
 #include "net/conn.h"
 #include "net/loop.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct vxc_listener;

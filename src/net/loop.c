@@ -7,7 +7,6 @@
 #include "base/system/fork.h"
 #include "base/timing/loop_gap.h"
 
-#include <stdbool.h>
 #include <uv.h>
 
 struct event_source {

@@ -2,7 +2,6 @@
 #ifndef VXC_PORTABLE_EVENTS_H
 #define VXC_PORTABLE_EVENTS_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 bool vxc_events_owns(int fd);

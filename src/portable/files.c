@@ -258,7 +258,7 @@ int munmap(void *address, size_t size)
 
 struct _DIR {
     int fd;
-    _Alignas(struct dirent) char entry[sizeof(struct dirent) + PATH_MAX];
+    alignas(struct dirent) char entry[sizeof(struct dirent) + PATH_MAX];
 };
 
 DIR *fdopendir(int fd)

@@ -17,7 +17,6 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The name that clients expect in a node's certificate, whatever its address. */

@@ -8,8 +8,6 @@
 
 #include "tls/context.h"
 
-#include <stdbool.h>
-
 struct ssl_st; /* OpenSSL's SSL */
 
 struct vxc_tls_peer_certificate {

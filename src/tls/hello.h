@@ -10,8 +10,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
-
 enum { VXC_TLS_HELLO_HEAD_SIZE = 9, VXC_TLS_RECORD_HEAD_SIZE = 5 };
 
 enum vxc_tls_detection {

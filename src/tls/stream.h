@@ -15,8 +15,6 @@
 #include "base/error.h"
 #include "tls/context.h"
 
-#include <stdbool.h>
-
 struct vxc_tls_stream;
 
 /* Maximum plaintext bytes per record. */

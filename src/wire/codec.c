@@ -2,7 +2,6 @@
 
 #include "operations.h"
 
-#include <assert.h>
 #include <stdckdint.h>
 
 /* The unread input. Simpler than struct vxc_reader, so that the compiler can optimize the decode

@@ -11,7 +11,6 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

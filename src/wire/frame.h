@@ -15,7 +15,6 @@
 #include "base/error.h"
 #include "base/limits.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { VXC_PROTOCOL_VERSION = 1, VXC_FRAME_SEQUENCED_SIZE = 16 };

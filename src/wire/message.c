@@ -4,8 +4,6 @@
 #include "base/limits.h"
 #include "wire/frame.h"
 
-#include <assert.h>
-
 /* Extensions may gain trailing fields, which older senders omit. The original kinds never
  * change. */
 enum { EXTENSION_FIRST = 100, PAYLOAD_SIZE_MAX = VXC_FRAME_SIZE_MAX - VXC_FRAME_HEADER_SIZE };

@@ -16,7 +16,6 @@
 #include "wire/codec.h"
 #include "wire/message.def"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum vxc_message_kind : uint16_t {

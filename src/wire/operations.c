@@ -3,8 +3,6 @@
 #include "base/check.h"
 #include "base/limits.h"
 
-#include <assert.h>
-
 #define F(owner, TYPE, name) {#name, VXC_TYPE_##TYPE, offsetof(struct vxc_sync_##owner, name)},
 #define O(tag, NAME, name)                                                                         \
     static const struct vxc_field_schema fields_of_##name[] = {VXC_SYNC_FIELDS_##name(F, name)};

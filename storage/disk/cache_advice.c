@@ -11,7 +11,7 @@ enum {
     PAGE_BYTES_MIN = 4096,
 };
 
-static _Thread_local uint64_t read_count;
+static thread_local uint64_t read_count;
 
 /* If mincore() fails, the whole range counts as one uncached run. */
 static uint64_t count_uncached_runs(uintptr_t at, size_t size, size_t page_size)

@@ -10,7 +10,6 @@
 #define VXC_STORAGE_DISK_DISK_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

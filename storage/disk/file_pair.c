@@ -145,7 +145,7 @@ static int publish_copy(struct vxc_file_pair *pair, int i, int directory, struct
 
 /* Exits, because the file's content on disk is unknown. The pair does not store its directory, so
  * the path for the message comes from /proc. */
-static _Noreturn void fatal_io_error(const struct vxc_file_pair *pair, int i, const char *what)
+[[noreturn]] static void fatal_io_error(const struct vxc_file_pair *pair, int i, const char *what)
 {
     const int errnum = errno;
     char link[32];

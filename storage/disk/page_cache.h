@@ -8,7 +8,6 @@
 #ifndef VXC_STORAGE_DISK_PAGE_CACHE_H
 #define VXC_STORAGE_DISK_PAGE_CACHE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

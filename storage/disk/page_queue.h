@@ -11,7 +11,6 @@
 #include "base/bytes.h"
 #include "storage/disk/page_cache.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum {

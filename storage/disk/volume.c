@@ -1,7 +1,6 @@
 #include "storage/disk/volume.h"
 
 #include <linux/magic.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>

@@ -33,7 +33,6 @@
 #include "base/error.h"
 #include "base/stats/latency.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct vxc_log;

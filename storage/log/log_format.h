@@ -17,7 +17,6 @@
 #include "base/limits.h"
 #include "storage/log/log.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define VXC_LOG_FORMAT_VERSION     1u

@@ -9,7 +9,6 @@
 #ifndef VXC_STORAGE_LOG_LOG_INDEX_H
 #define VXC_STORAGE_LOG_LOG_INDEX_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

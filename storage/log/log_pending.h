@@ -10,8 +10,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
-
 /* vxc_disk_open_direct() for a descriptor that will be passed to the log's device. */
 int vxc_log_open_for_device(int dir_fd, const char *name, int flags, int *fd);
 

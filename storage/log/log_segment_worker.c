@@ -4,7 +4,6 @@
 #include "base/system/thread.h"
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <sys/eventfd.h>
 
 struct job_list {

@@ -14,7 +14,6 @@
 #include "base/error.h"
 #include "storage/disk/disk.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

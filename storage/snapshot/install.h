@@ -24,7 +24,6 @@
 #include "base/error.h"
 #include "storage/log/log.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define VXC_INSTALL_CLUSTER_ID_SIZE 16u

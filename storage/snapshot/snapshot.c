@@ -349,7 +349,7 @@ int vxc_snapshot_verify_state(const char *path, const struct vxc_snapshot_metada
 
 void vxc_snapshot_remove_directory(const char *path)
 {
-    _Alignas(struct dirent64) char entries[4096]; /* opendir() would allocate memory */
+    alignas(struct dirent64) char entries[4096]; /* opendir() would allocate memory */
     int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     ssize_t size;
 

@@ -24,7 +24,6 @@
 #include "storage/state/row.h"
 #include "storage/state/store/store.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum vxc_snapshot_codec : uint8_t {

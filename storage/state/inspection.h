@@ -13,8 +13,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
-
 struct MDB_env;
 struct vxc_inspection;
 

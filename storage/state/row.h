@@ -16,7 +16,6 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 /* The named databases, in the order of commits and dumps. The position seeds the row checksums, so

@@ -5,7 +5,6 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -35,7 +34,7 @@ static void close_other_fds(int fd, int out)
     (void)close_range(high + 1, ~0u, 0);
 }
 
-static _Noreturn void run_child(int fd, int out, const char *path, pid_t parent)
+[[noreturn]] static void run_child(int fd, int out, const char *path, pid_t parent)
 {
     static const int fatal_signals[] = {SIGSEGV, SIGBUS, SIGABRT, SIGFPE, SIGILL, SIGTERM, SIGINT};
     struct child_result child_result;

@@ -10,8 +10,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
-
 #define VXC_VALUE_TAG_SIZE  2u   /* bytes of "s:" */
 #define VXC_VALUE_TYPE_SIZE 160u /* bytes for a type name; a longer class name is truncated */
 #define VXC_VALUE_KEY_TAGS  "slihydftcjabBU" /* the types that text can express, likeliest first */

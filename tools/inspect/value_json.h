@@ -7,8 +7,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
-
 /* The first character of the one JSON value in `text`, such as '{', or 0 if Vert.x rejects the
  * text. Vert.x allows comments. */
 char vxc_value_json_kind(struct vxc_slice text);

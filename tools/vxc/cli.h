@@ -15,7 +15,6 @@
 #include "tools/vxc/connection/cache.h"
 #include "tools/vxc/text/output.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum vxc_exit {

@@ -10,7 +10,6 @@
 #include "tools/vxc/view/view.h"
 #include "wire/message.h"
 
-#include <assert.h>
 #include <ctype.h>
 #include <errno.h>
 #include <locale.h>

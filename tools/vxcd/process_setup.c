@@ -3,7 +3,6 @@
 #include <link.h>
 #include <malloc.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <sys/auxv.h>
 #include <sys/resource.h>

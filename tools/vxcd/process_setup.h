@@ -6,8 +6,6 @@
 
 #include "node/config/config.h"
 
-#include <stdbool.h>
-
 /* Whether enable_huge_pages() has re-executed this process. Call before blocking any signal. */
 bool was_reexecuted(void);
 /* May re-execute the program, with the same process id. */

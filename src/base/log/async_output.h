@@ -7,7 +7,6 @@
 #ifndef VXC_BASE_LOG_ASYNC_OUTPUT_H
 #define VXC_BASE_LOG_ASYNC_OUTPUT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

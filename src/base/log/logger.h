@@ -14,7 +14,6 @@
 
 #include "vxc.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum vxc_logged {

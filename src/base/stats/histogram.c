@@ -1,7 +1,5 @@
 #include "histogram.h"
 
-#include <assert.h>
-
 enum { PARTS_BITS = 6 };
 
 static_assert(1 << PARTS_BITS == VXC_HISTOGRAM_PARTS, "parts are a power of two");

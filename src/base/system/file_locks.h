@@ -2,7 +2,6 @@
 #ifndef VXC_BASE_SYSTEM_FILE_LOCKS_H
 #define VXC_BASE_SYSTEM_FILE_LOCKS_H
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <sys/stat.h>
 

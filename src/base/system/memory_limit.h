@@ -3,7 +3,6 @@
 #ifndef VXC_BASE_SYSTEM_MEMORY_LIMIT_H
 #define VXC_BASE_SYSTEM_MEMORY_LIMIT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { VXC_MEMORY_SOURCE_SIZE = 512 }; /* bytes; a longer path is truncated */

@@ -2,7 +2,6 @@
 #ifndef VXC_BASE_SYSTEM_MEMORY_USAGE_H
 #define VXC_BASE_SYSTEM_MEMORY_USAGE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Bytes of anonymous memory that this process has resident; 0 = unknown. */

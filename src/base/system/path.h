@@ -2,7 +2,6 @@
 #ifndef VXC_BASE_SYSTEM_PATH_H
 #define VXC_BASE_SYSTEM_PATH_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Allocates the absolute form of `path`; NULL without memory. Symbolic links are not resolved,

@@ -41,7 +41,7 @@ void vxc_thread_allow_sigbus_in_new_threads(void)
 
 void vxc_thread_unblock_sigbus(void)
 {
-    static _Thread_local bool is_unblocked;
+    static thread_local bool is_unblocked;
     sigset_t bus;
 
     if (!is_unblocked && atomic_load_explicit(&allows_sigbus, memory_order_relaxed)) {

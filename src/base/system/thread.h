@@ -3,7 +3,6 @@
 #define VXC_BASE_SYSTEM_THREAD_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Starts a thread with all signals blocked, except SIGBUS once it is allowed; signals belong to the

@@ -2,7 +2,6 @@
 #ifndef VXC_BASE_TEXT_DECIMAL_H
 #define VXC_BASE_TEXT_DECIMAL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct vxc_decimal {

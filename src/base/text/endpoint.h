@@ -2,7 +2,6 @@
 #ifndef VXC_BASE_TEXT_ENDPOINT_H
 #define VXC_BASE_TEXT_ENDPOINT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum { VXC_ADDRESS_TEXT_MAX = 300 }; /* "host:port" with its NUL */

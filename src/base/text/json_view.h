@@ -8,7 +8,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Takes the next member or element. *rest is an object or array before the first call, and private

@@ -4,7 +4,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define VXC_UTF8_SIZE_MAX       4u      /* bytes of one character */

@@ -4,7 +4,6 @@
 #ifndef VXC_BASE_TIMING_DEBOUNCED_CONDITION_H
 #define VXC_BASE_TIMING_DEBOUNCED_CONDITION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct vxc_debounced_condition {

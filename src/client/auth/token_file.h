@@ -9,7 +9,6 @@
 #include "base/error.h"
 #include "base/limits.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum {

@@ -27,7 +27,6 @@
 #include "client/connection/epoch.h"
 #include "client/connection/redirect.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define VXC_ROUTER_ENDPOINTS_MAX   (VXC_ENDPOINTS_MAX + VXC_CLIENT_LEARNED_MAX)

@@ -33,7 +33,6 @@
 #include "base/process.h"
 #include "vxc/client.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Pending requests per client; beyond that, submit returns VXC_EBUSY. Matches a session's

@@ -5,8 +5,6 @@
 #include "base/minmax.h"
 #include "base/site.h"
 
-#include <assert.h>
-
 /* Public operation numbers equal the protocol's message kinds. */
 #define C(NAME, ...) static_assert((int)VXC_CALL_##NAME == (int)VXC_KIND_##NAME, #NAME);
 #define SKIP(...)

@@ -24,7 +24,6 @@
 #include "storage/snapshot/snapshot.h"
 #include "wire/message.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct vxc_fetch;

@@ -27,7 +27,6 @@
 #include "fsm/fsm.h"
 #include "storage/snapshot/snapshot.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct vxc_snapshot_jobs;

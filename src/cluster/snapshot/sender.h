@@ -29,7 +29,6 @@
 #include "fsm/fsm.h"
 #include "wire/message.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct vxc_snapshot_sender;

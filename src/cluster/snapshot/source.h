@@ -14,7 +14,6 @@
 
 #include "consensus/engine/configuration.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct vxc_fetch_source_selector {

@@ -20,7 +20,6 @@
 #include "storage/state/store/store.h"
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 enum {

@@ -15,7 +15,6 @@
 
 #include "base/timing/debounced_condition.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct vxc_disk_watch {

@@ -3,8 +3,6 @@
 #include "base/limits.h"
 #include "base/minmax.h"
 
-#include <stdbool.h>
-
 static bool is_entry_in_stage(uint64_t index, uint64_t entered, uint64_t completed)
 {
     /* `entered` can fall below `index` when the log is truncated */

@@ -35,7 +35,6 @@
 #include "storage/state/store/store.h"
 #include "storage/state/table/table.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum {

@@ -13,7 +13,6 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { VXC_CONFIGURATION_MEMBERS_MAX = 16 }; /* 5 voters, their 5 replacements, and a margin */

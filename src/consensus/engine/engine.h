@@ -30,7 +30,6 @@
 #include "consensus/engine/configuration.h"
 #include "storage/log/log.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct vxc_engine;

@@ -25,7 +25,6 @@
 
 #include "consensus/engine/engine.h"
 
-#include <assert.h>
 #include <raft.h>
 
 #if !defined(RAFT_VERSION_NUMBER) || RAFT_VERSION_NUMBER != 2201

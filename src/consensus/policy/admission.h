@@ -9,7 +9,6 @@
 #include "consensus/policy/write_class.h"
 #include "storage/log/log.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* A verdict and its reason. */

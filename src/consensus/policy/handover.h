@@ -19,7 +19,6 @@
 
 #include "consensus/replication/peer.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* A reachable voter other than the primary. */

@@ -13,7 +13,6 @@
 #include "base/error.h"
 #include "consensus/engine/configuration.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* What the primary knows about the members. */

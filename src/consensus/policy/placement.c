@@ -2,7 +2,6 @@
 
 #include "base/minmax.h"
 
-#include <assert.h>
 #include <string.h>
 
 static_assert((int)VXC_INTENDED_TOPOLOGY_MEMBERS_MAX == (int)VXC_CONFIGURATION_MEMBERS_MAX,

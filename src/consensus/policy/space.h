@@ -12,7 +12,6 @@
 
 #include "storage/state/store/store.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* A measurement of disk space, in bytes. */

@@ -10,7 +10,6 @@
 #ifndef VXC_CONSENSUS_POLICY_STAMP_H
 #define VXC_CONSENSUS_POLICY_STAMP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { VXC_BOOT_ID_SIZE = 16 };

@@ -1,7 +1,5 @@
 #include "consensus/policy/write_class.h"
 
-#include <stdbool.h>
-
 /* Each Vert.x node with high availability keeps an entry in this map, and counts toward no quorum
  * without it. The entry is removed when the node leaves or is failed over. */
 static const char vertx_ha_map[] = "__vertx.haInfo";

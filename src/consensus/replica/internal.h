@@ -428,7 +428,7 @@ static inline uint64_t vxc_replica_now_ns(const struct vxc_replica *replica)
 
 /* Exits the process because an entry or row cannot be read, and none may be skipped. Memory and
  * disk errors are not reported as corruption. */
-_Noreturn void vxc_replica_fatal_read_error(const struct vxc_error *err, const char *operation);
+[[noreturn]] void vxc_replica_fatal_read_error(const struct vxc_error *err, const char *operation);
 
 /* The engine's store_vote hook. Any other caller must restart the engine afterward. */
 int vxc_replica_store_vote(void *data, uint64_t term, uint64_t voted_for);

@@ -18,7 +18,7 @@ enum {
     TURN_MS_MAX = 500,
 };
 
-_Noreturn void vxc_replica_fatal_read_error(const struct vxc_error *err, const char *operation)
+[[noreturn]] void vxc_replica_fatal_read_error(const struct vxc_error *err, const char *operation)
 {
     if (err->code == VXC_ENOMEM) {
         vxc_fatal("%s: %s; out of memory: restart the node with more memory", operation, err->text);

@@ -44,7 +44,6 @@
 #include "storage/state/store/store.h"
 #include "storage/state/table/table.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct vxc_replica;

@@ -13,7 +13,6 @@
 #ifndef VXC_CONSENSUS_REPLICATION_FLOW_H
 #define VXC_CONSENSUS_REPLICATION_FLOW_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Sends are tracked in up to this many groups (parts), each of about bytes_max / VXC_FLOW_PARTS_MAX

@@ -12,7 +12,6 @@
 #include "base/limits.h"
 #include "consensus/replication/peer.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct vxc_outbox {

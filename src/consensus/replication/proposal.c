@@ -1,7 +1,5 @@
 #include "consensus/replication/proposal.h"
 
-#include <assert.h>
-
 #include "base/check.h"
 #include "base/error.h"
 #include "base/memory.h"

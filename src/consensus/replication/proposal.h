@@ -23,7 +23,6 @@
 #include "base/limits.h"
 #include "fsm/command.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* A command that awaits its result. The owner embeds it and keeps it alive until on_result. */

@@ -16,7 +16,6 @@
 
 #include "consensus/engine/configuration.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* rounds in flight; more would only wait for the same responses */

@@ -9,7 +9,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* A JSON object being written. Each call adds one member; errors are recorded in `code`. */

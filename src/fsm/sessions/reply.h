@@ -20,7 +20,6 @@
 #include "base/bytes.h"
 #include "fsm/command.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum {

@@ -8,7 +8,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct vxc_fsm;

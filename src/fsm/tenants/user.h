@@ -15,7 +15,6 @@
 #include "base/permission.h"
 #include "fsm/command.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct vxc_command;

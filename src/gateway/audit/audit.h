@@ -14,7 +14,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct vxc_caller;

@@ -10,7 +10,6 @@
 #ifndef VXC_GATEWAY_SCHEDULING_WRITE_FAIRNESS_H
 #define VXC_GATEWAY_SCHEDULING_WRITE_FAIRNESS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/queue.h>
 

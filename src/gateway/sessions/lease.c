@@ -19,7 +19,6 @@
 #include "base/planted.h"
 #include "base/timing/loop_gap.h"
 #include "gateway/internal.h"
-#include <assert.h>
 
 enum { CHECK_MS_MIN = 20, CHECK_MS_MAX = 1000 };
 static_assert(CHECK_MS_MAX < VXC_LEASE_PAUSE_MS, "an idle loop must not count as paused");

@@ -11,7 +11,6 @@
 #ifndef VXC_GATEWAY_SESSIONS_REACHABILITY_H
 #define VXC_GATEWAY_SESSIONS_REACHABILITY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/queue.h>
 

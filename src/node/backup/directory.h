@@ -14,7 +14,6 @@
 #include "node/backup/history.h"
 #include "vxc/error.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { VXC_BACKUP_NAME_MAX = 96 }; /* bytes of a backup file name, including the NUL */

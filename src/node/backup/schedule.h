@@ -8,7 +8,6 @@
 #ifndef VXC_NODE_BACKUP_SCHEDULE_H
 #define VXC_NODE_BACKUP_SCHEDULE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define VXC_BACKUP_NEVER UINT64_MAX

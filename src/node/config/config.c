@@ -10,7 +10,6 @@
 #include "fsm/command.h"
 #include "node/config/internal.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>

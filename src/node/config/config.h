@@ -10,7 +10,6 @@
 #include "base/error.h"
 #include "vxc/node.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

@@ -4,7 +4,6 @@
 #ifndef VXC_NODE_CONFIG_INSPECT_H
 #define VXC_NODE_CONFIG_INSPECT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

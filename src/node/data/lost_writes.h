@@ -13,7 +13,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define VXC_LOST_WRITES_DIRECTORY "lost-writes"

@@ -6,7 +6,6 @@
 
 #include "base/limits.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define VXC_LAG_UNKNOWN UINT64_MAX

@@ -27,7 +27,6 @@
 #include "base/log/logger.h"
 #include "consensus/engine/configuration.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct vxc_health;

@@ -12,8 +12,6 @@
 #ifndef VXC_NODE_LIFECYCLE_STATE_H
 #define VXC_NODE_LIFECYCLE_STATE_H
 
-#include <stdbool.h>
-
 enum vxc_lifecycle_state {
     VXC_STATE_CREATED,
     VXC_STATE_AWAITING_ADDRESS, /* until this machine has the listen addresses */

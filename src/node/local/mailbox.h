@@ -13,7 +13,6 @@
 #include "base/error.h"
 #include "net/loop.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct vxc_mailbox;

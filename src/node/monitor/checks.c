@@ -2,7 +2,6 @@
 
 #include "base/text/json_string.h"
 
-#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>

@@ -40,7 +40,7 @@ struct lock_file_header {
     union mutex reader_mutex;
     uint64_t txnid;
     uint32_t reader_count;
-    _Alignas(CACHE_LINE_SIZE) union mutex writer_mutex;
+    alignas(CACHE_LINE_SIZE) union mutex writer_mutex;
 };
 
 struct vxc_lmdb_lock {

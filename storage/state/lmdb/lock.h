@@ -11,7 +11,6 @@
 #ifndef VXC_STORAGE_STATE_LMDB_LOCK_H
 #define VXC_STORAGE_STATE_LMDB_LOCK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Codes in addition to those of LMDB and errno. */

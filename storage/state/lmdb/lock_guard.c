@@ -34,7 +34,7 @@ static struct guarded_lock {
 
 static struct sigaction previous_action;
 static pthread_once_t handler_once = PTHREAD_ONCE_INIT;
-static _Thread_local unsigned attempts_with_space;
+static thread_local unsigned attempts_with_space;
 
 /* ---- the signal handler: async-signal-safe ---- */
 

@@ -5,7 +5,6 @@
 #include "storage/disk/page_cache.h"
 
 #include <lmdb.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct vxc_lmdb_map {

@@ -14,7 +14,6 @@
 #include "base/error.h"
 #include "storage/disk/page_cache.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { VXC_PAGES_META_COUNT = 2 }; /* at the start of the file; commits alternate between them */

@@ -9,7 +9,6 @@
 #define VXC_STORAGE_STATE_LMDB_USAGE_H
 
 #include <lmdb.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* In bytes: the page size of the kernel that created the file, at most 32 KiB. */

@@ -21,7 +21,6 @@
 #include "base/stats/latency.h"
 #include "storage/state/row.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct MDB_env;

@@ -16,7 +16,7 @@ enum {
     WASTE_FACTOR = 4,
 };
 
-static _Noreturn void out_of_memory(void)
+[[noreturn]] static void out_of_memory(void)
 {
     vxc_fatal("out of memory for the in-memory table");
 }

@@ -4,7 +4,6 @@
 #ifndef VXC_STORAGE_STATE_TABLE_STALL_H
 #define VXC_STORAGE_STATE_TABLE_STALL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct vxc_stall_meter {

@@ -19,7 +19,6 @@
 #include "storage/state/store/store.h"
 #include "storage/state/table/stall.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct vxc_table;

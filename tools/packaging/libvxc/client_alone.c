@@ -6,7 +6,6 @@
 #include "base/log/async_output.h"
 #include "wire/frame.h"
 
-#include <assert.h>
 #include <unistd.h>
 
 static_assert(VXC_PROTOCOL_VERSION == 1, "the greeting names the version");

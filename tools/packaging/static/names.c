@@ -16,7 +16,7 @@ __attribute__((constructor)) static void use_built_in_services(void)
     }
 }
 
-__typeof__(getaddrinfo) __real_getaddrinfo, __wrap_getaddrinfo;
+typeof(getaddrinfo) __real_getaddrinfo, __wrap_getaddrinfo;
 
 /* "localhost" resolves to loopback (RFC 6761), even without /etc/hosts or nss-myhostname. */
 int __wrap_getaddrinfo(const char *host, const char *service, const struct addrinfo *hints,

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 extern const char __ehdr_start[]; /* the load address */
-__typeof__(backtrace_symbols_fd) __wrap_backtrace_symbols_fd;
+typeof(backtrace_symbols_fd) __wrap_backtrace_symbols_fd;
 
 /* Prints "vxcd(+0x1234)" per frame, as for a dynamic program. addr2line takes that offset. */
 void __wrap_backtrace_symbols_fd(void *const *stack, int depth, int fd)

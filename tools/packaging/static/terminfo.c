@@ -1,6 +1,5 @@
 /* Terminal descriptions for the line editor of the static vxc, where the host has none for TERM,
  * as in a container. Practically every terminal understands xterm's cursor movements and keys. */
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -28,7 +27,7 @@ static char *encode_terminfo_as_hex(const unsigned char *entry, size_t size)
     return text;
 }
 
-__typeof__(tgetent) __real_tgetent, __wrap_tgetent;
+typeof(tgetent) __real_tgetent, __wrap_tgetent;
 
 int __wrap_tgetent(char *buffer, const char *name)
 {

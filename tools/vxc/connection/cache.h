@@ -10,8 +10,6 @@
 #include "base/bytes.h"
 #include "vxc/client.h"
 
-#include <stdbool.h>
-
 struct vxc_cli;
 
 #define VXC_CLIENT_CACHE_SLOTS 4u /* distinct combinations of namespace, endpoints and timeout */

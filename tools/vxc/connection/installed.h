@@ -2,7 +2,6 @@
 #ifndef VXC_TOOLS_VXC_CONNECTION_INSTALLED_H
 #define VXC_TOOLS_VXC_CONNECTION_INSTALLED_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Reads the node's endpoint from PREFIX/etc/vertx-cluster/vxcd.conf for PREFIX/bin/vxc (/etc for

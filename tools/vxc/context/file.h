@@ -15,7 +15,6 @@
 #include "base/error.h"
 
 #include <limits.h>
-#include <stdbool.h>
 
 enum { VXC_CONTEXT_NAME_MAX = 64 }; /* bytes; must fit in tables and prompts */
 

@@ -3,7 +3,6 @@
 #define VXC_TOOLS_DEBUG_REDACT_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #define VXC_DEBUG_LEFT_OUT "(left out)"

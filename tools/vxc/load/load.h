@@ -15,7 +15,6 @@
 #include "base/error.h"
 #include "base/stats/histogram.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

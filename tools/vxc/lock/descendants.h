@@ -2,7 +2,6 @@
 #ifndef VXC_TOOLS_LOCK_DESCENDANTS_H
 #define VXC_TOOLS_LOCK_DESCENDANTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

@@ -61,8 +61,8 @@ uint64_t vxc_lock_now_ms(const struct vxc_lock_shared_memory *shared)
 /* Waits for the fencing token, then executes the command; exit statuses are those of env(1). This
  * process is forked before setsid(), because a later child would be in the supervisor's session,
  * without the caller's terminal. */
-_Noreturn static void exec_command(const struct vxc_cli *cli, int gate, pid_t supervisor,
-                                   const sigset_t *inherited)
+[[noreturn]] static void exec_command(const struct vxc_cli *cli, int gate, pid_t supervisor,
+                                      const sigset_t *inherited)
 {
     char **words = cli->argv + 1;
     uint64_t token;

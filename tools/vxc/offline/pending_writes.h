@@ -4,8 +4,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
-
 struct vxc_progress_bar;
 
 /* Takes a shared lock on the open file DATA/lock, which excludes every kind of node until the file

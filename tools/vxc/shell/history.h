@@ -5,8 +5,6 @@
 #ifndef VXC_TOOLS_VXC_SHELL_HISTORY_H
 #define VXC_TOOLS_VXC_SHELL_HISTORY_H
 
-#include <stdbool.h>
-
 #define VXC_HISTORY_LINES_MAX 2000u /* older lines are dropped */
 
 /* Opens or creates the file, and calls `each` for its lines, oldest first. Returns its descriptor,

@@ -7,8 +7,6 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 
-#include <stdbool.h>
-
 /* Limit on a command, including all its lines. The largest key and value fit, even as base64. */
 #define VXC_COMMAND_TEXT_SIZE_MAX (2u * VXC_FRAME_SIZE_MAX)
 /* More words than Linux passes to a program by default. Each word is a separate allocation. */

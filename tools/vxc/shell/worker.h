@@ -9,7 +9,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 struct vxc_worker {

@@ -3,7 +3,6 @@
 #include "base/minmax.h"
 #include "base/system/clock.h"
 
-#include <assert.h>
 #include <stdlib.h>
 
 static_assert(VXC_STATUS_POLL_MAX + VXC_MEMBERS_MAX <= VXC_DIAGNOSIS_NODES_MAX,

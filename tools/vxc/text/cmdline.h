@@ -4,7 +4,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Appends a word, quoted for a shell if necessary. Returns 0 or VXC_ENOMEM, like all functions

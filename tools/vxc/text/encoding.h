@@ -6,8 +6,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
-
 enum vxc_encoding {
     VXC_ENCODING_UNKNOWN, /* more bytes are needed */
     VXC_ENCODING_UTF8,    /* or any other encoding, passed through unchanged */

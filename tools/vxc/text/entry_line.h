@@ -21,7 +21,6 @@
 #include "vxc/client.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 enum vxc_entry_kind {

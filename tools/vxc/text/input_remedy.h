@@ -6,8 +6,6 @@
 #include "base/bytes.h"
 #include "tools/vxc/text/encoding.h"
 
-#include <stdbool.h>
-
 struct vxc_cli;
 
 struct vxc_input_remedy {

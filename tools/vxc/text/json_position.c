@@ -1,7 +1,5 @@
 #include "tools/vxc/text/json_position.h"
 
-#include <stdbool.h>
-
 struct scanner {
     const char *at, *end;
 };

@@ -7,7 +7,6 @@
 #include "base/bytes.h"
 #include "tools/vxc/text/encoding.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct vxc_lines {

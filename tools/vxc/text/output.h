@@ -18,7 +18,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

@@ -8,7 +8,6 @@
 #ifndef VXC_TOOLS_TEXT_TERMINAL_H
 #define VXC_TOOLS_TEXT_TERMINAL_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 /* Reserves any closed standard descriptors, so that no later file or socket receives their output;

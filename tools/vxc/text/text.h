@@ -8,7 +8,6 @@
 #include "base/text/json_string.h"
 #include "base/text/unicode.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Whether the bytes are UTF-8 without control characters, and so safe for a terminal. */

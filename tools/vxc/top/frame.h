@@ -8,8 +8,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
-
 enum vxc_top_style { VXC_TOP_PLAIN, VXC_TOP_BOLD, VXC_TOP_DIM, VXC_TOP_RED };
 
 struct vxc_top_frame {

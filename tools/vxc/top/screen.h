@@ -6,8 +6,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
-
 /* Whether stdout is a terminal, and not a dumb one. */
 bool vxc_top_screen_is_supported(void);
 /* Enters full-screen mode. Returns 0 or an errno. */

@@ -4,7 +4,6 @@
 #include "base/text/base64.h"
 #include "base/text/unicode.h"
 
-#include <stdbool.h>
 #include <string.h>
 #include <strings.h>
 

@@ -6,7 +6,6 @@
 #ifndef VXC_TOOLS_VXCD_ADMIN_EVICTION_LIST_H
 #define VXC_TOOLS_VXCD_ADMIN_EVICTION_LIST_H
 
-#include <stdbool.h>
 #include <sys/socket.h>
 
 enum { ADMIN_CONNECTIONS_MAX = 128 }; /* a few scrapers and browsers, each with six connections */

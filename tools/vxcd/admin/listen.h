@@ -4,8 +4,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
-
 /* Whether this is a loopback address, which uses plaintext. */
 bool listen_is_local(const char *address);
 

@@ -3,7 +3,6 @@
 #ifndef VXC_CONSENSUS_REPLICA_SITES_REMOTE_H
 #define VXC_CONSENSUS_REPLICA_SITES_REMOTE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct vxc_replica;
