@@ -13,8 +13,8 @@
 #include <unistd.h>
 
 #define ENDPOINTS_VARIABLE "VERTX_CLUSTER_ENDPOINTS"
-#define TIMEOUT_MS_DEFAULT 5000u
-#define TIMEOUT_MS_MAX     ((uint64_t)INT64_MAX / 2) /* keeps deadlines from overflowing */
+constexpr unsigned TIMEOUT_MS_DEFAULT = 5000;
+constexpr uint64_t TIMEOUT_MS_MAX = (uint64_t)INT64_MAX / 2; /* keeps deadlines from overflowing */
 
 /* Why this thread's last attempt to create a client failed. */
 static thread_local struct vxc_error create_error;

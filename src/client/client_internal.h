@@ -21,7 +21,7 @@
 #include <pthread.h>
 #include <sys/queue.h>
 
-#define VXC_CLIENT_READ_SIZE (256u * 1024u)
+constexpr unsigned VXC_CLIENT_READ_SIZE = 256u * 1024u;
 
 /* A thread in a blocking call. Stored on that thread's stack. */
 struct waiting_thread {

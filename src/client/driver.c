@@ -13,7 +13,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#define POLL_MS_MAX 60000 /* longest single sleep */
+constexpr int POLL_MS_MAX = 60000; /* longest single sleep */
 
 /* ---- creation and teardown ---- */
 

@@ -30,8 +30,8 @@
 /* Supported peer protocol versions. Two nodes use their highest common version, and refuse each
  * other if there is none. Tests override these to build a future version. */
 #ifndef VXC_PEER_VERSION_MIN
-#define VXC_PEER_VERSION_MIN 8 /* the version of release 0.5.0 */
-#define VXC_PEER_VERSION_MAX 8 /* see vxc_format_peer_version() */
+#define VXC_PEER_VERSION_MIN 8          /* the version of release 0.5.0 */
+constexpr int VXC_PEER_VERSION_MAX = 8; /* see vxc_format_peer_version() */
 #endif
 
 enum {

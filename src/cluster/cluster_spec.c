@@ -18,7 +18,7 @@
 #include <string.h>
 #include <strings.h>
 
-#define QUOTED_CHARS_MAX 80 /* characters of an invalid item quoted in an error */
+constexpr int QUOTED_CHARS_MAX = 80; /* characters of an invalid item quoted in an error */
 
 static_assert(VXC_MEMBER_ADDRESS_SIZE_MAX == VXC_ADDRESS_TEXT_MAX - 1,
               "the member table keeps every address");

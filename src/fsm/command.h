@@ -39,7 +39,7 @@ enum vxc_command_flags : uint64_t {
 };
 
 /* Special TTL: the map entry keeps its expiry time. */
-#define VXC_COMMAND_KEEP_TTL INT64_MIN
+constexpr int64_t VXC_COMMAND_KEEP_TTL = INT64_MIN;
 
 enum vxc_search_mode : uint8_t { VXC_SEARCH_HELD = 1, VXC_SEARCH_AWAITED = 2 };
 

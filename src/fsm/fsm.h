@@ -140,7 +140,7 @@ void vxc_fsm_query(struct vxc_fsm *fsm, const struct vxc_command *query, struct 
 
 /* vxc_fsm_prefetch_memory() warms the CPU cache for a command or query that runs about this many
  * commands later. It reads only op, namespace, name and key. */
-#define VXC_FSM_LOOKAHEAD 16u
+constexpr unsigned VXC_FSM_LOOKAHEAD = 16;
 void vxc_fsm_prefetch_memory(struct vxc_fsm *fsm, const struct vxc_command *command);
 
 /* Writes in-memory objects back as rows, and sets the applied index, term and time in *meta. */

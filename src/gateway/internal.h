@@ -22,7 +22,7 @@
 
 /* The namespace id of a caller whose hello named a namespace that this node lacks, or that the user
  * may not access. It appears empty. */
-#define VXC_NAMESPACE_NONE UINT64_MAX
+constexpr uint64_t VXC_NAMESPACE_NONE = UINT64_MAX;
 
 /* The bits of `features` in hello that this node supports. */
 enum {

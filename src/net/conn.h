@@ -22,7 +22,8 @@
 
 #include <stdint.h>
 
-#define VXC_CONN_PREFETCH_FRAMES 16u /* frames by which on_prefetch runs ahead of on_frame */
+/* frames by which on_prefetch runs ahead of on_frame */
+constexpr unsigned VXC_CONN_PREFETCH_FRAMES = 16;
 
 struct vxc_conn;
 struct vxc_listener;

@@ -11,7 +11,7 @@
 
 /* A connection with more unsent output than this is not read until that falls to half this
  * limit. */
-#define VXC_CONN_BACKPRESSURE_BYTES (VXC_CONN_OUTBOUND_BYTES_MAX / 16)
+constexpr unsigned VXC_CONN_BACKPRESSURE_BYTES = VXC_CONN_OUTBOUND_BYTES_MAX / 16;
 
 /* How a connection counts against the listener's limits. */
 enum vxc_conn_limit_class {

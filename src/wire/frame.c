@@ -15,7 +15,7 @@ enum {
 };
 
 /* Placeholder checksum of an unfinished frame, whose size field is still 0. */
-#define OPEN_FRAME 0x4e45504fu
+constexpr unsigned OPEN_FRAME = 0x4e45504f;
 
 static_assert(VXC_FRAME_HEADER_SIZE == AT_REQUEST_ID + 4, "the header is packed");
 static_assert((int)VXC_FRAME_CHECKED_FROM == (int)AT_SIZE,

@@ -22,7 +22,7 @@
 #include <unistd.h>
 
 /* File systems that are missing from linux/magic.h. */
-#define ZFS_SUPER_MAGIC      0x2fc12fc1
+constexpr int ZFS_SUPER_MAGIC = 0x2fc12fc1;
 #define BCACHEFS_SUPER_MAGIC 0xca451a4e
 
 enum {

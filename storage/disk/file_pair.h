@@ -18,7 +18,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define VXC_FILE_PAIR_NAME_MAX 32 /* bytes of a file name, including the NUL */
+constexpr int VXC_FILE_PAIR_NAME_MAX = 32; /* bytes of a file name, including the NUL */
 
 /* Validates one copy. Returns 0 and sets *sequence if it is valid. After VXC_ECORRUPT the other
  * copy is used. Any other error (VXC_EVERSION, VXC_EFOREIGN) fails the open. */

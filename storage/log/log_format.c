@@ -18,7 +18,7 @@ enum { AT_MAGIC = 0, AT_CRC = 8, AT_VERSION = 12, AT_BODY = 16 };
 
 static const uint8_t BASE_MAGIC[8] VXC_NONSTRING = "VXCBASE\n";
 static const uint8_t SEGMENT_MAGIC[8] VXC_NONSTRING = "VXCSEGM\n";
-#define UNIT_MAGIC 0x55435856u /* "VXCU" */
+constexpr unsigned UNIT_MAGIC = 0x55435856; /* "VXCU" */
 
 static_assert(VXC_LOG_UNIT_SIZE_MAX <= UINT32_MAX, "a unit's size fits its field");
 static_assert(VXC_LOG_UNIT_SIZE_MAX + VXC_LOG_BLOCK_SIZE <= VXC_LOG_SEGMENT_SIZE_MIN,

@@ -19,19 +19,20 @@
 
 #include <stdint.h>
 
-#define VXC_LOG_FORMAT_VERSION     1u
-#define VXC_LOG_BASE_SIZE          (16u * VXC_KIB) /* fixed, so that rewriting it needs no space */
-#define VXC_LOG_BASE_HEADER_SIZE   128u            /* bytes before the configuration */
-#define VXC_LOG_CONFIGURATION_MAX  (VXC_LOG_BASE_SIZE - VXC_LOG_BASE_HEADER_SIZE) /* bytes */
-#define VXC_LOG_UNIT_HEADER_SIZE   96u                                            /* bytes */
-#define VXC_LOG_RECORD_HEADER_SIZE 32u                                            /* bytes */
-#define VXC_LOG_RECORD_ALIGN       8u  /* record alignment in bytes */
-#define VXC_LOG_SEGMENT_NAME_SIZE  48u /* bytes, including the NUL */
+constexpr unsigned VXC_LOG_FORMAT_VERSION = 1;
+/* fixed, so that rewriting it needs no space */
+constexpr unsigned VXC_LOG_BASE_SIZE = 16u * VXC_KIB;
+constexpr unsigned VXC_LOG_BASE_HEADER_SIZE = 128; /* bytes before the configuration */
+/* bytes */
+constexpr unsigned VXC_LOG_CONFIGURATION_MAX = VXC_LOG_BASE_SIZE - VXC_LOG_BASE_HEADER_SIZE;
+constexpr unsigned VXC_LOG_UNIT_HEADER_SIZE = 96;   /* bytes */
+constexpr unsigned VXC_LOG_RECORD_HEADER_SIZE = 32; /* bytes */
+constexpr unsigned VXC_LOG_RECORD_ALIGN = 8;        /* record alignment in bytes */
+constexpr unsigned VXC_LOG_SEGMENT_NAME_SIZE = 48;  /* bytes, including the NUL */
 /* The largest unit holds a single entry of the maximum size. */
-#define VXC_LOG_UNIT_SIZE_MAX                                                                      \
-    ((VXC_LOG_UNIT_HEADER_SIZE + VXC_LOG_RECORD_HEADER_SIZE + VXC_ENTRY_SIZE_MAX +                 \
-      VXC_LOG_BLOCK_SIZE) /                                                                        \
-     VXC_LOG_BLOCK_SIZE * VXC_LOG_BLOCK_SIZE)
+constexpr unsigned VXC_LOG_UNIT_SIZE_MAX = (VXC_LOG_UNIT_HEADER_SIZE + VXC_LOG_RECORD_HEADER_SIZE +
+                                            VXC_ENTRY_SIZE_MAX + VXC_LOG_BLOCK_SIZE) /
+                                           VXC_LOG_BLOCK_SIZE * VXC_LOG_BLOCK_SIZE;
 
 /* Identifies a log and its owner. */
 struct vxc_log_identity {

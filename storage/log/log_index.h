@@ -12,7 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define VXC_LOG_INDEX_STRIDE (64u * 1024u) /* bytes of log between two locations */
+constexpr unsigned VXC_LOG_INDEX_STRIDE = 64u * 1024u; /* bytes of log between two locations */
 
 struct vxc_log_term_run {
     uint64_t first_index; /* the run extends to the next run, or to the last index */

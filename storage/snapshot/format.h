@@ -9,12 +9,12 @@
 
 #include "storage/snapshot/snapshot.h"
 
-#define VXC_SNAPSHOT_VERSION 1u
+constexpr unsigned VXC_SNAPSHOT_VERSION = 1;
 /* Bytes that a throttled writer compresses between two pauses, in about 150 us. The scheduler lets
  * even a thread of low priority finish its time slice, so a request can wait for a whole chunk. */
-#define VXC_SNAPSHOT_CHUNK_SIZE     (64u * 1024)
-#define VXC_SNAPSHOT_CHUNK_SIZE_MIN 4096u
-#define VXC_SNAPSHOT_CHUNK_SIZE_MAX (16u * VXC_MIB) /* limits a reader's allocation */
+constexpr unsigned VXC_SNAPSHOT_CHUNK_SIZE = 64u * 1024;
+constexpr unsigned VXC_SNAPSHOT_CHUNK_SIZE_MIN = 4096;
+constexpr unsigned VXC_SNAPSHOT_CHUNK_SIZE_MAX = 16u * VXC_MIB; /* limits a reader's allocation */
 
 enum {
     VXC_SNAPSHOT_PREFIX_SIZE = 16, /* start of the header: magic, CRC, size */

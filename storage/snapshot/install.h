@@ -26,7 +26,7 @@
 
 #include <stdint.h>
 
-#define VXC_INSTALL_CLUSTER_ID_SIZE 16u
+constexpr unsigned VXC_INSTALL_CLUSTER_ID_SIZE = 16;
 
 enum {
     VXC_INSTALL_HEAD_SIZE = 64,

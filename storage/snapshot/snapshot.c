@@ -29,7 +29,7 @@ enum { YIELD_BYTES = 512 * 1024 }; /* bytes verified between yields of the CPU: 
 /* Write-back of a scratch file starts only after this many bytes, because the file is usually
  * discarded first. If the kernel wrote more at once, that could stall the Raft log of a node on the
  * same disk. */
-#define SCRATCH_DIRTY_BYTES_MAX (1024ull * VXC_MIB)
+constexpr uint64_t SCRATCH_DIRTY_BYTES_MAX = 1024ull * VXC_MIB;
 
 static int io_error(struct vxc_error *err, const char *action, const char *path)
 {

@@ -33,9 +33,9 @@ enum vxc_snapshot_codec : uint8_t {
     VXC_SNAPSHOT_CODEC_COUNT
 };
 
-#define VXC_SNAPSHOT_CLUSTER_ID_SIZE   16u
-#define VXC_SNAPSHOT_SHA256_SIZE       32u
-#define VXC_SNAPSHOT_CONFIGURATION_MAX 4096u /* bytes; 16 members take less than 600 */
+constexpr unsigned VXC_SNAPSHOT_CLUSTER_ID_SIZE = 16;
+constexpr unsigned VXC_SNAPSHOT_SHA256_SIZE = 32;
+constexpr unsigned VXC_SNAPSHOT_CONFIGURATION_MAX = 4096; /* bytes; 16 members take less than 600 */
 
 /* A snapshot's header and trailer. The trailer's fields are known only once the end is read. */
 struct vxc_snapshot_metadata {

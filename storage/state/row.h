@@ -83,11 +83,12 @@ void vxc_row_key_append_u64(struct vxc_row_key *key, uint64_t v);
 void vxc_row_key_append_user_key(struct vxc_row_key *key, struct vxc_slice user_key);
 
 /* The fixed parts of row keys and values. */
-#define VXC_ROW_CHECKSUM_SIZE   8u  /* bytes before the body of every value in LMDB */
-#define VXC_ROW_OBJECT_ID_SIZE  8u  /* bytes; a header row's whole key */
-#define VXC_ROW_ELEMENT_KEY_MIN 16u /* bytes: id and generation */
-#define VXC_ROW_DIGEST_OFFSET   8u  /* bytes into a header's body, after the generation (u64, LE) */
-#define VXC_ROW_HEADER_SIZE_MIN 16u /* bytes: generation and digest slot */
+constexpr unsigned VXC_ROW_CHECKSUM_SIZE = 8;    /* bytes before the body of every value in LMDB */
+constexpr unsigned VXC_ROW_OBJECT_ID_SIZE = 8;   /* bytes; a header row's whole key */
+constexpr unsigned VXC_ROW_ELEMENT_KEY_MIN = 16; /* bytes: id and generation */
+/* bytes into a header's body, after the generation (u64, LE) */
+constexpr unsigned VXC_ROW_DIGEST_OFFSET = 8;
+constexpr unsigned VXC_ROW_HEADER_SIZE_MIN = 16; /* bytes: generation and digest slot */
 
 /* True for the header row of a map, set or multimap. */
 bool vxc_row_is_header(enum vxc_database db, struct vxc_slice key);

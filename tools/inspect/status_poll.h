@@ -14,9 +14,9 @@
 #include <jansson.h>
 #include <poll.h>
 
-#define VXC_SHOWN_MEMBERS_MAX   64u /* further members are not shown */
-#define VXC_MEMBER_ADDRESS_SIZE (VXC_MEMBER_ADDRESS_SIZE_MAX + 1)           /* bytes with NUL */
-#define VXC_STATUS_POLL_MAX     (VXC_SHOWN_MEMBERS_MAX + VXC_ENDPOINTS_MAX) /* rows */
+constexpr unsigned VXC_SHOWN_MEMBERS_MAX = 64; /* further members are not shown */
+constexpr unsigned VXC_MEMBER_ADDRESS_SIZE = VXC_MEMBER_ADDRESS_SIZE_MAX + 1; /* bytes with NUL */
+constexpr unsigned VXC_STATUS_POLL_MAX = VXC_SHOWN_MEMBERS_MAX + VXC_ENDPOINTS_MAX; /* rows */
 
 /* Rows move when the poller is sorted or a row is removed. */
 struct vxc_status_poll_row {

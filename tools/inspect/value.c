@@ -14,7 +14,7 @@
 #define DIGITS     "0123456789"
 #define HEX_DIGITS "0123456789abcdefABCDEF"
 #define UUID_TEXT  "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx"
-#define UUID_SIZE  16u /* bytes: two 64-bit halves, the less significant first */
+constexpr unsigned UUID_SIZE = 16; /* bytes: two 64-bit halves, the less significant first */
 
 /* Every serialized java.util.UUID consists of these bytes and its two halves. */
 static const char uuid_header[] = "o:\xac\xed\0\x05sr\0\x0ejava.util.UUID"

@@ -10,9 +10,10 @@
 
 #include "base/bytes.h"
 
-#define VXC_VALUE_TAG_SIZE  2u   /* bytes of "s:" */
-#define VXC_VALUE_TYPE_SIZE 160u /* bytes for a type name; a longer class name is truncated */
-#define VXC_VALUE_KEY_TAGS  "slihydftcjabBU" /* the types that text can express, likeliest first */
+constexpr unsigned VXC_VALUE_TAG_SIZE = 2; /* bytes of "s:" */
+/* bytes for a type name; a longer class name is truncated */
+constexpr unsigned VXC_VALUE_TYPE_SIZE = 160;
+#define VXC_VALUE_KEY_TAGS "slihydftcjabBU" /* the types that text can express, likeliest first */
 
 /* A pseudo-tag for an o: value that holds a java.util.UUID, which is a common key and has a fixed
  * layout. It is never stored. */

@@ -9,8 +9,8 @@
 #include <stdlib.h>
 
 /* Jackson's default limits. */
-#define DEPTH_MAX         1000u /* nested objects and arrays */
-#define NUMBER_DIGITS_MAX 1000u
+constexpr unsigned DEPTH_MAX = 1000; /* nested objects and arrays */
+constexpr unsigned NUMBER_DIGITS_MAX = 1000;
 
 static const char escape_letters[] = "\"\\bfnrt/";
 static const char escaped_characters[] = "\"\\\b\f\n\r\t/";

@@ -21,7 +21,7 @@ int vxc_value_json_write(struct vxc_slice text, bool normalize, struct vxc_buffe
 int vxc_value_json_unquote(struct vxc_slice string, struct vxc_buffer *out);
 
 /* The result of Double.toString(), or of Float.toString() if `single` is set. Returns `text`. */
-#define VXC_VALUE_REAL_SIZE 40u
+constexpr unsigned VXC_VALUE_REAL_SIZE = 40;
 const char *vxc_value_format_real(double number, bool single, char text[VXC_VALUE_REAL_SIZE]);
 
 #endif

@@ -93,7 +93,7 @@ const struct vxc_command_family vxc_families[] = {
     {0},
 };
 
-#define WORDS_MAX 64u
+constexpr unsigned WORDS_MAX = 64;
 
 /* ---- command lookup and suggestions ---- */
 

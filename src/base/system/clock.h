@@ -6,7 +6,7 @@
 
 #include <stdint.h>
 
-#define VXC_UTC_TEXT_SIZE 32u /* bytes of a formatted UTC time, with NUL */
+constexpr unsigned VXC_UTC_TEXT_SIZE = 32; /* bytes of a formatted UTC time, with NUL */
 
 struct vxc_clock {
     void *data;

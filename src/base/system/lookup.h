@@ -23,7 +23,7 @@
 #include <sys/queue.h>
 #include <sys/socket.h>
 
-#define VXC_ADDRESSES_MAX 16u /* per name: the largest cluster */
+constexpr unsigned VXC_ADDRESSES_MAX = 16; /* per name: the largest cluster */
 
 union vxc_address {
     struct sockaddr any;

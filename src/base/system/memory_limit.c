@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define NONE UINT64_MAX
+constexpr uint64_t NONE = UINT64_MAX;
 
 /* The file and keys under which a source reports its memory usage. */
 struct usage_file_keys {

@@ -5,7 +5,7 @@
 #include <stdint.h>
 
 /* 100 years, which fits 63 bits in nanoseconds. Longer durations are clamped. */
-#define VXC_DURATION_MS_MAX 3153600000000ull
+constexpr uint64_t VXC_DURATION_MS_MAX = 3153600000000ull;
 
 /* Parses numbers with units in descending order, each unit at most once. The total must be at least
  * 1 ms. Errors: VXC_EINVAL. */

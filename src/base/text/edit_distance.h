@@ -4,7 +4,8 @@
 
 #include <stddef.h>
 
-#define VXC_EDIT_WORD_SIZE_MAX 63u /* bytes; longer than any command, option or variable name */
+/* bytes; longer than any command, option or variable name */
+constexpr unsigned VXC_EDIT_WORD_SIZE_MAX = 63;
 
 /* Insertions, deletions, substitutions and swaps of adjacent bytes that turn `a` into `b`. SIZE_MAX
  * if either is longer than VXC_EDIT_WORD_SIZE_MAX. */

@@ -6,7 +6,7 @@
 
 enum { VXC_ADDRESS_TEXT_MAX = 300 }; /* "host:port" with its NUL */
 
-#define VXC_ENDPOINT_HOST_MAX 256u /* bytes with NUL: the longest DNS name */
+constexpr unsigned VXC_ENDPOINT_HOST_MAX = 256; /* bytes with NUL: the longest DNS name */
 
 struct vxc_endpoint {
     char host[VXC_ENDPOINT_HOST_MAX]; /* without brackets */

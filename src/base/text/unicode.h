@@ -6,8 +6,8 @@
 
 #include <stdint.h>
 
-#define VXC_UTF8_SIZE_MAX       4u      /* bytes of one character */
-#define VXC_UNICODE_REPLACEMENT 0xfffdu /* replaces undecodable input */
+constexpr unsigned VXC_UTF8_SIZE_MAX = 4;            /* bytes of one character */
+constexpr unsigned VXC_UNICODE_REPLACEMENT = 0xfffd; /* replaces undecodable input */
 
 /* Decodes the character at `at`, where `left` > 0 bytes are readable. Returns its size, or 0 for a
  * truncated or overlong sequence, a surrogate, or a value above U+10FFFF. */

@@ -11,7 +11,7 @@
 #include "base/minmax.h"
 #include "base/timing/backoff.h"
 
-#define CHECK_MS 250u /* between checks of the credential files while idle */
+constexpr unsigned CHECK_MS = 250; /* between checks of the credential files while idle */
 
 static uint64_t backoff_ms(const struct vxc_client *client)
 {

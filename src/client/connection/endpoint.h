@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <sys/socket.h>
 
-#define VXC_ENDPOINTS_MAX 16u /* per client */
+constexpr unsigned VXC_ENDPOINTS_MAX = 16; /* per client */
 
 /* Parses a comma-separated list, ignoring blanks around items. VXC_EADDRESS names the invalid
  * item. */
@@ -27,7 +27,8 @@ bool vxc_socket_is_loopback(int fd);
  * POLLOUT. VXC_EADDRESS, VXC_ECLOSED. */
 int vxc_endpoint_connect(const struct vxc_endpoint *endpoint, int *fd, struct vxc_error *err);
 
-#define VXC_ENDPOINT_TEXT_SIZE (VXC_ENDPOINT_HOST_MAX + 10) /* brackets, colon, port and NUL */
+/* brackets, colon, port and NUL */
+constexpr unsigned VXC_ENDPOINT_TEXT_SIZE = VXC_ENDPOINT_HOST_MAX + 10;
 
 /* Writes "host:port", with an IPv6 address in brackets. */
 void vxc_endpoint_format(const struct vxc_endpoint *endpoint, char text[VXC_ENDPOINT_TEXT_SIZE]);

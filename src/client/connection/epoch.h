@@ -8,7 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define VXC_EPOCHS_ID_SIZE 16u /* bytes of a cluster id */
+constexpr unsigned VXC_EPOCHS_ID_SIZE = 16; /* bytes of a cluster id */
 
 /* All zeros is the empty table. */
 struct vxc_cluster_epoch_table {

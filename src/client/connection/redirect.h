@@ -5,7 +5,8 @@
 
 #include "client/connection/endpoint.h"
 
-#define VXC_REDIRECT_FAILURE_SIZE 160u /* bytes with NUL; leaves space for the remedy in an error */
+/* bytes with NUL; leaves space for the remedy in an error */
+constexpr unsigned VXC_REDIRECT_FAILURE_SIZE = 160;
 
 /* All zeros: no node currently names a primary. */
 struct vxc_redirect {

@@ -29,8 +29,8 @@
 
 #include <stdint.h>
 
-#define VXC_ROUTER_ENDPOINTS_MAX   (VXC_ENDPOINTS_MAX + VXC_CLIENT_LEARNED_MAX)
-#define VXC_ROUTER_CLUSTER_ID_SIZE VXC_EPOCHS_ID_SIZE
+constexpr unsigned VXC_ROUTER_ENDPOINTS_MAX = VXC_ENDPOINTS_MAX + VXC_CLIENT_LEARNED_MAX;
+constexpr unsigned VXC_ROUTER_CLUSTER_ID_SIZE = VXC_EPOCHS_ID_SIZE;
 
 struct vxc_router_endpoint {
     struct vxc_endpoint endpoint;

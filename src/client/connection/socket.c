@@ -12,8 +12,8 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-#define READS_PER_TURN  16 /* keeps reads from starving timers and the caller */
-#define PARTS_PER_WRITE 16
+constexpr int READS_PER_TURN = 16; /* keeps reads from starving timers and the caller */
+constexpr int PARTS_PER_WRITE = 16;
 
 /* ---- disconnecting ---- */
 

@@ -16,8 +16,8 @@
 #define NAME_VARIABLE      "VERTX_CLUSTER_TLS_NAME"
 
 /* Bytes encrypted at a time. More would not fit the socket and would only use memory. */
-#define ENCRYPT_BYTES_MAX (256u * 1024u)
-#define PARTS_MAX         16u
+constexpr unsigned ENCRYPT_BYTES_MAX = 256u * 1024u;
+constexpr unsigned PARTS_MAX = 16;
 
 static const char use_endpoint_host[] =
     "address"; /* verify the certificate against the endpoint's host */

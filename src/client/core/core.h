@@ -37,7 +37,7 @@
 
 /* Pending requests per client; beyond that, submit returns VXC_EBUSY. Matches a session's
  * window. */
-#define VXC_CLIENT_PENDING_MAX 4096u
+constexpr unsigned VXC_CLIENT_PENDING_MAX = 4096;
 
 struct vxc_core;
 struct vxc_router;
@@ -137,7 +137,7 @@ uint64_t vxc_core_due_ms(const struct vxc_core *core);
 
 /* How long followers must refuse a credential before a client that needs no primary fails.
  * Meanwhile it tries the primary, and a follower can apply a token that was just issued. */
-#define VXC_CLIENT_FOLLOWER_LAG_MS 300u
+constexpr unsigned VXC_CLIENT_FOLLOWER_LAG_MS = 300;
 
 /* Sets the token for the next hello; copied. VXC_ENOMEM. */
 int vxc_core_set_token(struct vxc_core *core, struct vxc_slice token);

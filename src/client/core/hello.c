@@ -8,12 +8,14 @@
 
 #include <stdio.h>
 
-#define FEATURE_CLUSTER_ID   128u  /* see vxc_core_on_hello_event() */
-#define FEATURE_SESSION      256u  /* a session request follows, so the primary must be ready */
-#define FEATURE_RESUME       512u  /* that request is a resume */
-#define FEATURE_SHARED_LOCKS 1024u /* the server accepts a floor above a queued acquire */
-#define FEATURE_CLOSING      2048u /* announce a deliberate close */
-#define FEATURE_ORDER        4096u /* keep the session's writes in order */
+constexpr unsigned FEATURE_CLUSTER_ID = 128; /* see vxc_core_on_hello_event() */
+/* a session request follows, so the primary must be ready */
+constexpr unsigned FEATURE_SESSION = 256;
+constexpr unsigned FEATURE_RESUME = 512; /* that request is a resume */
+/* the server accepts a floor above a queued acquire */
+constexpr unsigned FEATURE_SHARED_LOCKS = 1024;
+constexpr unsigned FEATURE_CLOSING = 2048; /* announce a deliberate close */
+constexpr unsigned FEATURE_ORDER = 4096;   /* keep the session's writes in order */
 
 static uint64_t unreachable_term(const struct vxc_core *core)
 {

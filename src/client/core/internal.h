@@ -12,14 +12,14 @@
 
 #include <sys/queue.h>
 
-#define SECRET_SIZE_MAX  64u
-#define ADDRESS_SIZE_MAX 300u
-#define FEATURE_MEMBERS  4u  /* in hello: send changes of the member list as events */
-#define FEATURE_PARKING  8u  /* in hello: see vxc_core_close_may_start_grace() */
-#define FEATURE_PROBE    16u /* in hello: this hello only checks the cluster id */
-#define FEATURE_RENEWALS 64u /* in hello: send unrequested renewals and fragments */
+constexpr unsigned SECRET_SIZE_MAX = 64;
+constexpr unsigned ADDRESS_SIZE_MAX = 300;
+constexpr unsigned FEATURE_MEMBERS = 4;   /* in hello: send changes of the member list as events */
+constexpr unsigned FEATURE_PARKING = 8;   /* in hello: see vxc_core_close_may_start_grace() */
+constexpr unsigned FEATURE_PROBE = 16;    /* in hello: this hello only checks the cluster id */
+constexpr unsigned FEATURE_RENEWALS = 64; /* in hello: send unrequested renewals and fragments */
 /* hash buckets for queued acquires: 8 KiB, and 128 acquires each at a session's limit */
-#define WAITER_BUCKETS 1024u
+constexpr unsigned WAITER_BUCKETS = 1024;
 
 enum pending_state {
     PENDING_WAITING, /* in the send queue */

@@ -10,7 +10,7 @@
 #include "client/core/internal.h"
 
 /* The buffer is compacted once it starts with more sent bytes than this. */
-#define COMPACT_THRESHOLD_BYTES VXC_MIB
+constexpr unsigned COMPACT_THRESHOLD_BYTES = VXC_MIB;
 
 static void free_borrowed_output(struct vxc_core *core, struct borrowed_output *loan)
 {

@@ -10,7 +10,7 @@
 /* Until a candidate starts, the run id (`life`) in its row is a placeholder: the term that wrote
  * the row, modulo this value, or this value once the candidate is added. A real run id is always
  * higher. */
-#define RUN_ID_ADDED UINT32_MAX
+constexpr unsigned RUN_ID_ADDED = UINT32_MAX;
 
 /* The membership, as it concerns the sender of one request. */
 struct membership_scan {

@@ -19,7 +19,7 @@ struct vxc_time_anchor {
     uint64_t time_ms;
     uint64_t boot_ns; /* VXC_TIME_ANCHOR_STOPPED = cluster time is not running yet */
 };
-#define VXC_TIME_ANCHOR_STOPPED UINT64_MAX
+constexpr uint64_t VXC_TIME_ANCHOR_STOPPED = UINT64_MAX;
 
 /* A command entry of the Raft log. */
 struct vxc_stamped_entry {

@@ -11,7 +11,7 @@
 #include <inttypes.h>
 
 /* libraft counts its entries in an unsigned int. */
-#define RETAINED_ENTRIES_MAX (1ull << 31)
+constexpr uint64_t RETAINED_ENTRIES_MAX = 1ull << 31;
 
 void vxc_replica_init_retention(struct vxc_replica *replica)
 {

@@ -17,8 +17,8 @@
 
 /* Limit per namespace. A client that missed more events rereads the state (VXC_ERESYNC), which is
  * then cheaper anyway. */
-#define VXC_EVENT_ROWS_MAX       10000u
-#define VXC_EVENT_ROWS_BYTES_MAX (16u * VXC_MIB) /* one event can take 8 MiB */
+constexpr unsigned VXC_EVENT_ROWS_MAX = 10000;
+constexpr unsigned VXC_EVENT_ROWS_BYTES_MAX = 16u * VXC_MIB; /* one event can take 8 MiB */
 
 struct vxc_namespace_events;
 

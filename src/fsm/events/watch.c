@@ -31,7 +31,7 @@
 #include "fsm/tenants/usage.h"
 
 /* Limit on the total size of watched names and keys, because they stay in memory. */
-#define WATCH_NAME_BYTES_MAX (256ull * VXC_MIB)
+constexpr uint64_t WATCH_NAME_BYTES_MAX = 256ull * VXC_MIB;
 
 enum { WATCH_KEY_SIZE = 8 + 8 };
 

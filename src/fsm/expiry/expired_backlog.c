@@ -14,7 +14,7 @@
 #include "fsm/objects/element.h"
 
 /* Pseudo namespace for the deadlines of cleared or destroyed maps. */
-#define OBSOLETE_NAMESPACE UINT64_MAX
+constexpr uint64_t OBSOLETE_NAMESPACE = UINT64_MAX;
 
 enum {
     TURN_DIVISOR = 4, /* counting may read from disk, so it gets a quarter of the work limit */

@@ -22,7 +22,7 @@
 
 enum { VXC_MARK_TAG = 'r' };
 
-#define VXC_MARK_ALL_NAMESPACES UINT64_MAX
+constexpr uint64_t VXC_MARK_ALL_NAMESPACES = UINT64_MAX;
 
 /* These numbers are stored on disk. */
 enum vxc_mark_kind : uint8_t {

@@ -118,7 +118,7 @@ void vxc_element_prefetch_memory(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
     }
 }
 
-#define EXPIRY_SIZE 8u /* bytes of the expiry time prefix in VXC_SCAN_TIMED_ENTRIES */
+constexpr unsigned EXPIRY_SIZE = 8; /* bytes of the expiry time prefix in VXC_SCAN_TIMED_ENTRIES */
 
 static size_t item_size(const struct vxc_element *element, enum vxc_scan_mode mode)
 {

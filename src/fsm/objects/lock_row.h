@@ -19,7 +19,7 @@
 
 enum { VXC_WAITER_KEY_SIZE = 1 + 3 * 8 };
 
-#define VXC_WAIT_NEVER UINT64_MAX /* deadline of an indefinite wait */
+constexpr uint64_t VXC_WAIT_NEVER = UINT64_MAX; /* deadline of an indefinite wait */
 
 /* Identifies a waiter within its lock; session 0 = none. */
 struct vxc_waiter_ref {

@@ -17,7 +17,7 @@
 #include "fsm/tenants/usage.h"
 
 /* Headers kept in memory: about 200 bytes each with their names. */
-#define VXC_OBJECTS_RESIDENT_MAX 65536u
+constexpr unsigned VXC_OBJECTS_RESIDENT_MAX = 65536;
 
 /* Error messages. */
 #define VXC_TEXT_QUOTA "the state quota is exhausted: delete data first"

@@ -21,7 +21,7 @@
 #include "fsm/state.h"
 
 /* Limit on the encoded list of one address. It must fit in a reply, and twice in a delta event. */
-#define VXC_ADDRESS_LIST_SIZE_MAX (4u * VXC_MIB)
+constexpr unsigned VXC_ADDRESS_LIST_SIZE_MAX = 4u * VXC_MIB;
 
 static_assert(3 * VXC_ADDRESS_LIST_SIZE_MAX + VXC_NAME_SIZE_MAX < VXC_VALUE_SIZE_MAX,
               "a registration event fits a frame");

@@ -40,11 +40,11 @@
 #include "fsm/tenants/usage.h"
 
 /* Limit on a namespace's encoded list of node ids, so that it fits in a reply or event. */
-#define NODE_VIEW_SIZE_MAX (4u * VXC_MIB)
+constexpr unsigned NODE_VIEW_SIZE_MAX = 4u * VXC_MIB;
 /* Limit on a node's info (host, port, a little metadata). */
-#define NODE_INFO_SIZE_MAX VXC_NAME_SIZE_MAX
+constexpr unsigned NODE_INFO_SIZE_MAX = VXC_NAME_SIZE_MAX;
 /* Page size for a query without limits; fits in a frame. */
-#define NODE_LIST_SIZE_MAX (8u * VXC_MIB)
+constexpr unsigned NODE_LIST_SIZE_MAX = 8u * VXC_MIB;
 
 static_assert(NODE_VIEW_SIZE_MAX + NODE_INFO_SIZE_MAX < VXC_VALUE_SIZE_MAX,
               "a membership event fits a frame");

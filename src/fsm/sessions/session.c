@@ -35,7 +35,7 @@
 #include "fsm/tenants/usage.h"
 
 /* Limit on the total size of session names and node ids, because they stay in memory. */
-#define SESSION_NAME_BYTES_MAX (256ull * VXC_MIB)
+constexpr uint64_t SESSION_NAME_BYTES_MAX = 256ull * VXC_MIB;
 
 /* ---- lookup ---- */
 

@@ -10,7 +10,8 @@
 #include "net/conn.h"
 #include "wire/message.h"
 
-#define VXC_RATE_SAMPLE_US 1000000u /* long enough to average over a client's batches */
+/* long enough to average over a client's batches */
+constexpr unsigned VXC_RATE_SAMPLE_US = 1000000;
 
 struct vxc_traffic_sample {
     uint64_t time_us;

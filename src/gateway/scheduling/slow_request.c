@@ -12,7 +12,7 @@ enum {
     LOG_INTERVAL_MS = 1000     /* as in vxc_logger_rate_limit */
 };
 
-#define AS_CONFIGURED UINT64_MAX
+constexpr uint64_t AS_CONFIGURED = UINT64_MAX;
 
 static atomic_uint_fast64_t override_ms = AS_CONFIGURED;
 

@@ -23,8 +23,8 @@
 #include <unistd.h>
 
 /* Space that must stay free on the data disk, for future log segments and state commits. */
-#define RESERVE_MIN (16ull * VXC_MIB)
-#define RESERVE_MAX (1024ull * VXC_MIB)
+constexpr uint64_t RESERVE_MIN = 16ull * VXC_MIB;
+constexpr uint64_t RESERVE_MAX = 1024ull * VXC_MIB;
 
 static int errno_error(struct vxc_error *err, const char *operation, const char *path)
 {

@@ -10,7 +10,7 @@
 
 #include <stdint.h>
 
-#define VXC_BACKUP_NEVER UINT64_MAX
+constexpr uint64_t VXC_BACKUP_NEVER = UINT64_MAX;
 
 struct vxc_backup_schedule_input {
     uint64_t every_ms;

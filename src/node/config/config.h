@@ -14,9 +14,9 @@
 #include <stdio.h>
 
 /* longest string value, with its NUL; fits the member list of the largest cluster */
-#define VXC_CONFIG_TEXT_MAX 8192
+constexpr int VXC_CONFIG_TEXT_MAX = 8192;
 /* rows of the option table: sizes the arrays that have one element per option */
-#define VXC_OPTIONS_MAX 64
+constexpr int VXC_OPTIONS_MAX = 64;
 
 /* The type of a field, by the kind of its option. */
 typedef const char *vxc_option_TEXT, *vxc_option_ADDRESS, *vxc_option_CHOICE;

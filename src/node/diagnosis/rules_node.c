@@ -1,7 +1,7 @@
 /* The rules that need only the status of one node. */
 #include "node/diagnosis/rules.h"
 
-#define DAY_S INT64_C(86400)
+constexpr int64_t DAY_S = INT64_C(86400);
 
 /* ---- replication and writes ---- */
 

@@ -6,7 +6,8 @@
 #include <string.h>
 #include <time.h>
 
-#define NUMBER_MAX (INT64_C(1) << 56) /* numbers are clamped to this, so that no rule overflows */
+/* numbers are clamped to this, so that no rule overflows */
+constexpr int64_t NUMBER_MAX = INT64_C(1) << 56;
 
 #define READ_TEXT(object, name, field) (void)vxc_json_get_string(object, name, field, sizeof(field))
 

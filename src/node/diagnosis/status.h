@@ -10,7 +10,7 @@
 #include "base/site.h"
 #include "node/diagnosis/thresholds.h"
 
-#define VXC_UNKNOWN INT64_C(-1)
+constexpr int64_t VXC_UNKNOWN = INT64_C(-1);
 
 enum {
     VXC_STATUS_WORD_SIZE = 40,  /* bytes with NUL of a resource, a date or a hex id */

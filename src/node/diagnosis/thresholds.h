@@ -8,7 +8,7 @@
 
 #include <stdint.h>
 
-#define VXC_LAG_UNKNOWN UINT64_MAX
+constexpr uint64_t VXC_LAG_UNKNOWN = UINT64_MAX;
 
 enum {
     /* entries of lag that are tolerated, because a busy cluster commits this many in a moment */

@@ -32,7 +32,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/limits.h"
 #include "libraries.h"
 
 /* The build passes the version without quotes, which do not survive a command line on Windows. */
@@ -42,10 +41,9 @@
 
 /* Size of LMDB's map, which limits the state file. The 2 GiB address space also holds the heap, and
  * a copy of the state during verification. */
-#define VXC_PORTABLE_MAP_BYTES (512ull * VXC_MIB)
+#define VXC_PORTABLE_MAP_BYTES (512ull * 1024 * 1024)
 
 /* Small segments: without fallocate(), every byte is written, and read at a restart. */
-#undef VXC_LOG_SEGMENT_SIZE
 #define VXC_LOG_SEGMENT_SIZE VXC_LOG_SEGMENT_SIZE_MIN
 
 /* ---- constants that have no effect ---- */

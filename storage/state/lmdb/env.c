@@ -51,11 +51,11 @@ enum {
 };
 
 /* A writer fails if not even a map of this size fits in the address space. */
-#define MAP_SIZE_MIN (64ull * VXC_MIB)
+constexpr uint64_t MAP_SIZE_MIN = 64ull * VXC_MIB;
 /* Allowance for file growth between stat() and mapping. */
-#define MAP_SIZE_HEADROOM (64ull * VXC_MIB)
+constexpr uint64_t MAP_SIZE_HEADROOM = 64ull * VXC_MIB;
 /* Under gVisor, unless the file needs more. Seven such maps fit in one sandbox. */
-#define MAP_SIZE_GVISOR (16ull * 1024 * VXC_MIB)
+constexpr uint64_t MAP_SIZE_GVISOR = 16ull * 1024 * VXC_MIB;
 
 /* ---- creating and closing under another pid ---- */
 

@@ -25,8 +25,8 @@ enum {
     CACHE_LINE_SIZE = 64, /* bytes; as LMDB assumes on every machine */
 };
 
-#define LOCK_MAGIC  0xBEEFC0DEu
-#define LOCK_FORMAT 0x10001u /* version 1, with a file lock per process id */
+constexpr unsigned LOCK_MAGIC = 0xBEEFC0DE;
+constexpr unsigned LOCK_FORMAT = 0x10001; /* version 1, with a file lock per process id */
 
 union mutex {
     pthread_mutex_t posix;

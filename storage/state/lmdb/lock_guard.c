@@ -22,7 +22,8 @@ enum {
     ATTEMPTS_WITH_SPACE_MAX = 2000, /* after this many, the fault has another cause */
 };
 
-#define ENOUGH_FREE_BYTES (64ull * VXC_MIB) /* free bytes that surely suffice for a block */
+/* free bytes that surely suffice for a block */
+constexpr uint64_t ENOUGH_FREE_BYTES = 64ull * VXC_MIB;
 
 static struct guarded_lock {
     _Atomic uintptr_t begin; /* 0 = unused slot */

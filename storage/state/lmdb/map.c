@@ -11,7 +11,7 @@
 #include <sys/mman.h>
 
 /* Bytes per call, during which mmap() can block in other threads. */
-#define UNMAP_STEP_BYTES (16ull * VXC_MIB)
+constexpr uint64_t UNMAP_STEP_BYTES = 16ull * VXC_MIB;
 
 /* Finds a map with these permissions by its name or, if that is NULL, by an address in it. */
 static bool find_map(const char *permissions, const char *name, uintptr_t address,

@@ -41,8 +41,8 @@ enum {
     PAGE_SIZE_MAX = 65536
 };
 
-#define LMDB_MAGIC   0xBEEFC0DEu
-#define LMDB_VERSION 1u
+constexpr unsigned LMDB_MAGIC = 0xBEEFC0DE;
+constexpr unsigned LMDB_VERSION = 1;
 
 static inline void read_tree(const uint8_t *p, struct vxc_pages_tree *tree)
 {

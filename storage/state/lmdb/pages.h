@@ -27,7 +27,7 @@ struct vxc_pages_tree {
     uint64_t root; /* page number; VXC_PAGES_NONE when empty */
 };
 
-#define VXC_PAGES_NONE UINT64_MAX
+constexpr uint64_t VXC_PAGES_NONE = UINT64_MAX;
 
 struct vxc_pages_meta {
     uint64_t file_size; /* bytes */

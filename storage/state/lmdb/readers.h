@@ -5,7 +5,7 @@
 #include <lmdb.h>
 #include <stdint.h>
 
-#define VXC_LMDB_NO_TXN UINT64_MAX
+constexpr uint64_t VXC_LMDB_NO_TXN = UINT64_MAX;
 
 /* The table as seen by one process. A transaction id is VXC_LMDB_NO_TXN if there is no reader. */
 struct vxc_lmdb_readers {

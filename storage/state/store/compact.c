@@ -41,7 +41,7 @@ enum {
 };
 
 /* Less free space is not worth a copy, because it is soon reused. */
-#define FREE_BYTES_MIN (64ull * VXC_MIB)
+constexpr uint64_t FREE_BYTES_MIN = 64ull * VXC_MIB;
 
 void (*vxc_store_compact_test_hook)(const char *step);
 

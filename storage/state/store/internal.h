@@ -21,7 +21,7 @@
 #define VXC_STORE_KEY_COMMIT        "store.commit"
 #define VXC_STORE_KEY_CONFIGURATION "store.configuration"
 #define VXC_STORE_FORMAT_MAGIC      "VXCSTATE"
-#define VXC_STORE_FORMAT_VERSION    1u
+constexpr unsigned VXC_STORE_FORMAT_VERSION = 1;
 
 enum {
     VXC_STORE_FORMAT_SIZE = 8 + 4,             /* magic, version */

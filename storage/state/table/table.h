@@ -40,7 +40,7 @@ int vxc_table_get(struct vxc_table *table, enum vxc_database db, struct vxc_slic
 
 /* vxc_table_prefetch_row() prefetches a row into the CPU cache, because lookups in a large table
  * mostly wait for memory. Call it about this many keys ahead of the get or put. */
-#define VXC_TABLE_PREFETCH_AHEAD 16u
+constexpr unsigned VXC_TABLE_PREFETCH_AHEAD = 16;
 void vxc_table_prefetch_row(struct vxc_table *table, enum vxc_database db, struct vxc_slice key);
 
 /* Copies the key and the body. The body is `head` (encoded by the caller) followed by `tail` (the

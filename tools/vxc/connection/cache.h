@@ -12,7 +12,8 @@
 
 struct vxc_cli;
 
-#define VXC_CLIENT_CACHE_SLOTS 4u /* distinct combinations of namespace, endpoints and timeout */
+/* distinct combinations of namespace, endpoints and timeout */
+constexpr unsigned VXC_CLIENT_CACHE_SLOTS = 4;
 
 struct vxc_client_cache_slot {
     struct vxc_client *client; /* NULL if the slot is free */

@@ -6,8 +6,8 @@
 
 #include <stdlib.h>
 
-#define SUGGESTION_CANDIDATES_MAX 64u   /* names considered for a spelling suggestion */
-#define CURSOR_SIZE_MAX           4096u /* bytes */
+constexpr unsigned SUGGESTION_CANDIDATES_MAX = 64; /* names considered for a spelling suggestion */
+constexpr unsigned CURSOR_SIZE_MAX = 4096;         /* bytes */
 
 bool vxc_namespace_must_not_create(const struct vxc_cli *cli)
 {

@@ -30,9 +30,9 @@ enum {
 };
 
 /* Bytes; less leaves no space for data on any file system. */
-#define FREE_BYTES_CRITICAL (64ull * VXC_MIB)
+constexpr uint64_t FREE_BYTES_CRITICAL = 64ull * VXC_MIB;
 /* Bytes; a write load that outpaces the state's commits can use this up in a minute. */
-#define FREE_BYTES_LOW (1024ull * VXC_MIB)
+constexpr uint64_t FREE_BYTES_LOW = 1024ull * VXC_MIB;
 
 struct volume_info {
     int error; /* errno, or 0 */

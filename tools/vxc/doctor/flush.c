@@ -32,8 +32,8 @@ static_assert(BLOCKS * VXC_LOG_BLOCK_SIZE == FILE_SIZE, "whole blocks");
 
 /* A hard disk takes about 15,000 us, which is acceptable. A slow median delays every write
  * noticeably; a slow p99 delays some writes, and votes in an election. */
-#define P50_SLOW_US 20000u
-#define P99_SLOW_US 100000u
+constexpr unsigned P50_SLOW_US = 20000;
+constexpr unsigned P99_SLOW_US = 100000;
 
 struct flush_stats {
     int error; /* errno, or 0 */

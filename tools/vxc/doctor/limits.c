@@ -17,7 +17,7 @@ enum {
     PERIODS_MIN = 600,
 };
 
-#define FILES_NEEDED ((uint64_t)VXC_CONNECTIONS_MAX + VXC_DESCRIPTORS_RESERVED)
+constexpr uint64_t FILES_NEEDED = (uint64_t)VXC_CONNECTIONS_MAX + VXC_DESCRIPTORS_RESERVED;
 
 static const char *proc_path(const struct vxc_doctor *d, const char *name, char path[64])
 {

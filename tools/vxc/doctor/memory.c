@@ -10,8 +10,10 @@ enum {
     BUDGET_PERCENT_MAX = 80, /* of available memory; the rest is for connections and LMDB's files */
 };
 
-#define SWAP_WARNING_BYTES   (16ull * VXC_MIB)   /* smaller amounts may be just idle pages */
-#define HUGE_PAGES_MIN_BYTES (1024ull * VXC_MIB) /* table size from which huge pages matter */
+/* smaller amounts may be just idle pages */
+constexpr uint64_t SWAP_WARNING_BYTES = 16ull * VXC_MIB;
+/* table size from which huge pages matter */
+constexpr uint64_t HUGE_PAGES_MIN_BYTES = 1024ull * VXC_MIB;
 
 /* Compares the node's memory budget, twice its limit for cached rows, with the available memory. */
 static void check_budget(struct vxc_doctor *d)

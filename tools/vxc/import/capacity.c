@@ -23,7 +23,7 @@ enum {
     RECLAIM_POLL_MS = 250,
 };
 
-#define NO_GROWTH INT64_MIN
+constexpr int64_t NO_GROWTH = INT64_MIN;
 
 /* ---- sizes ---- */
 

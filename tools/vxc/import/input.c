@@ -16,10 +16,10 @@
 #include <unistd.h>
 
 /* The largest name, key and value fit when each of their bytes is written as \uNNNN. */
-#define LINE_SIZE_MAX                                                                              \
-    (6u * (VXC_NAME_SIZE_MAX + VXC_KEY_SIZE_MAX + VXC_VALUE_SIZE_MAX) + 4u * VXC_KIB)
+constexpr unsigned LINE_SIZE_MAX =
+    6u * (VXC_NAME_SIZE_MAX + VXC_KEY_SIZE_MAX + VXC_VALUE_SIZE_MAX) + 4u * VXC_KIB;
 /* Bytes of an incomplete line to examine, so that a huge array is rejected early. */
-#define PREVIEW_SIZE ((size_t)256 * VXC_KIB)
+constexpr size_t PREVIEW_SIZE = (size_t)256 * VXC_KIB;
 
 enum {
     /* Bytes of a pipe that are kept in memory if there is no writable temporary directory. */

@@ -3,7 +3,8 @@
 #include "tools/vxc/import/check.h"
 #include "tools/vxc/typed/guard.h"
 
-#define UNTAGGED_LINES_MAX 1000u /* one line per object; checking each object costs a round trip */
+/* one line per object; checking each object costs a round trip */
+constexpr unsigned UNTAGGED_LINES_MAX = 1000;
 
 struct untagged_line {
     int operation;

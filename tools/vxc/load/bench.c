@@ -18,8 +18,8 @@ static const char *const op_names[] = {
 #undef X
 };
 
-#define SECONDS_MAX 86400u /* one day */
-#define OPS_COUNT   (sizeof op_names / sizeof op_names[0])
+constexpr unsigned SECONDS_MAX = 86400; /* one day */
+#define OPS_COUNT (sizeof op_names / sizeof op_names[0])
 
 static int find_op(struct vxc_cli *cli, struct vxc_load_options *options)
 {

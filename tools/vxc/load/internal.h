@@ -12,9 +12,9 @@
 #include "tools/vxc/load/load.h"
 #include "tools/vxc/load/ops.h"
 
-#define VXC_LOAD_READ_SIZE   (256u * VXC_KIB) /* bytes per read; fits the L2 cache */
-#define VXC_LOAD_PARTIAL_MAX (4u * VXC_KIB)   /* larger partial frames are streamed */
-#define VXC_LOAD_HEAD_SIZE   64u              /* bytes kept of a streamed frame, for checking */
+constexpr unsigned VXC_LOAD_READ_SIZE = 256u * VXC_KIB; /* bytes per read; fits the L2 cache */
+constexpr unsigned VXC_LOAD_PARTIAL_MAX = 4u * VXC_KIB; /* larger partial frames are streamed */
+constexpr unsigned VXC_LOAD_HEAD_SIZE = 64; /* bytes kept of a streamed frame, for checking */
 
 enum connection_stage {
     STAGE_CONNECTING,

@@ -7,11 +7,12 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#define EVENTS_MAX      256
-#define CONNECTING_MAX  256u            /* concurrent handshakes; listen queues are short */
-#define FILL_BYTES_MAX  (16u * VXC_MIB) /* in flight on all connections; below any server's limit */
-#define FILL_WINDOW_MAX 256u            /* requests in flight per connection */
-#define SECOND_NS       1000000000ull
+constexpr int EVENTS_MAX = 256;
+constexpr unsigned CONNECTING_MAX = 256; /* concurrent handshakes; listen queues are short */
+/* in flight on all connections; below any server's limit */
+constexpr unsigned FILL_BYTES_MAX = 16u * VXC_MIB;
+constexpr unsigned FILL_WINDOW_MAX = 256; /* requests in flight per connection */
+constexpr uint64_t SECOND_NS = 1000000000ull;
 
 static unsigned fill_phase_pipeline_depth(const struct vxc_load_options *options)
 {

@@ -18,9 +18,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define VXC_LOAD_PIPELINE_MAX    4096u
-#define VXC_LOAD_KEYS_MAX        1000000000u
-#define VXC_LOAD_ERROR_KINDS_MAX 16u /* distinct error codes counted; others add to the last */
+constexpr unsigned VXC_LOAD_PIPELINE_MAX = 4096;
+constexpr unsigned VXC_LOAD_KEYS_MAX = 1000000000;
+/* distinct error codes counted; others add to the last */
+constexpr unsigned VXC_LOAD_ERROR_KINDS_MAX = 16;
 
 /* X(ID, name) */
 #define VXC_LOAD_OP_MAP(X)                                                                         \
@@ -37,7 +38,7 @@ enum vxc_load_op {
 #undef X
 };
 
-#define VXC_LOAD_KEY_SIZE 16u
+constexpr unsigned VXC_LOAD_KEY_SIZE = 16;
 
 /* Writes a key such as "key:000000000042", without a NUL. */
 void vxc_load_key(char out[VXC_LOAD_KEY_SIZE], uint64_t number);

@@ -5,9 +5,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define POOL_SIZE      (256u * VXC_KIB) /* a power of two that fits the L2 cache */
-#define KEY_SIZE       VXC_LOAD_KEY_SIZE
-#define PUT_TAIL       9u /* ttl u64, want_old u8: both 0 */
+constexpr unsigned POOL_SIZE = 256u * VXC_KIB; /* a power of two that fits the L2 cache */
+constexpr unsigned KEY_SIZE = VXC_LOAD_KEY_SIZE;
+constexpr unsigned PUT_TAIL = 9; /* ttl u64, want_old u8: both 0 */
 #define MAP_NAME       "bench"
 #define COUNTER_PREFIX "bench/"
 

@@ -19,7 +19,8 @@
 
 #include "tools/vxc/load/load.h"
 
-#define VXC_LOAD_DIGITS_MAX 9u /* digits of a counter's number, below VXC_LOAD_KEYS_MAX */
+/* digits of a counter's number, below VXC_LOAD_KEYS_MAX */
+constexpr unsigned VXC_LOAD_DIGITS_MAX = 9;
 
 struct vxc_load_ops {
     const struct vxc_load_options *options;     /* borrowed */

@@ -5,7 +5,8 @@
 #include <stddef.h>
 #include <sys/types.h>
 
-#define VXC_DESCENDANTS_SPARED_MAX 64u /* children inherited from a shell that exec'd vxc */
+/* children inherited from a shell that exec'd vxc */
+constexpr unsigned VXC_DESCENDANTS_SPARED_MAX = 64;
 
 /* Unrelated children, which are not signaled; nor are their descendants. */
 struct vxc_descendants_spared {

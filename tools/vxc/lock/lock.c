@@ -183,7 +183,7 @@ static int run_info(struct vxc_cli *cli)
 
 /* ---- acquire, release: a lock that outlives the command ---- */
 
-#define SECRET_SIZE 16u /* bytes of a session secret */
+constexpr unsigned SECRET_SIZE = 16; /* bytes of a session secret */
 
 /* The handle has everything needed to resume the session: id, next sequence, token, secret. */
 static int show_token_and_session_handle(struct vxc_cli *cli, uint64_t token)

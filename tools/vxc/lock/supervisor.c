@@ -18,7 +18,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#define NEVER UINT64_MAX
+constexpr uint64_t NEVER = UINT64_MAX;
 
 struct supervisor {
     struct vxc_cli *cli;

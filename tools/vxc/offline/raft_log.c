@@ -29,7 +29,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define OPEN_ATTEMPTS_MAX 3 /* a running node may compact the entries about to be read */
+constexpr int OPEN_ATTEMPTS_MAX = 3; /* a running node may compact the entries about to be read */
 
 struct offline_reader {
     struct vxc_cli *cli;

@@ -5,7 +5,7 @@
 #ifndef VXC_TOOLS_VXC_SHELL_HISTORY_H
 #define VXC_TOOLS_VXC_SHELL_HISTORY_H
 
-#define VXC_HISTORY_LINES_MAX 2000u /* older lines are dropped */
+constexpr unsigned VXC_HISTORY_LINES_MAX = 2000; /* older lines are dropped */
 
 /* Opens or creates the file, and calls `each` for its lines, oldest first. Returns its descriptor,
  * or -1 with an errno in *error (0 = no home directory). */

@@ -8,9 +8,9 @@
 #include "base/limits.h"
 
 /* Limit on a command, including all its lines. The largest key and value fit, even as base64. */
-#define VXC_COMMAND_TEXT_SIZE_MAX (2u * VXC_FRAME_SIZE_MAX)
+constexpr unsigned VXC_COMMAND_TEXT_SIZE_MAX = 2u * VXC_FRAME_SIZE_MAX;
 /* More words than Linux passes to a program by default. Each word is a separate allocation. */
-#define VXC_COMMAND_WORDS_MAX 262144u
+constexpr unsigned VXC_COMMAND_WORDS_MAX = 262144;
 
 enum vxc_words_result {
     VXC_WORDS_COMPLETE,

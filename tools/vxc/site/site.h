@@ -37,7 +37,7 @@ void vxc_site_pause(struct vxc_cli *cli, uint64_t pause_ms, struct vxc_site_call
 void vxc_site_call_close(struct vxc_cli *cli, struct vxc_site_call *call);
 
 /* Describes which writes a failover may have lost, in one sentence without the final period. */
-#define VXC_SITE_LOSS_SIZE 320u
+constexpr unsigned VXC_SITE_LOSS_SIZE = 320;
 void vxc_site_describe_loss(const struct vxc_failover_record *failover,
                             char text[VXC_SITE_LOSS_SIZE]);
 

@@ -5,8 +5,8 @@
 #include "tools/inspect/status_poll.h"
 #include "tools/vxc/member/list.h"
 
-#define VXC_STATUS_POLL_MS                                                                         \
-    2000u /* a node that has not responded by then is reported as unreachable */
+/* a node that has not responded by then is reported as unreachable */
+constexpr unsigned VXC_STATUS_POLL_MS = 2000;
 
 /* Polls `members` (empty if they are unknown) and the command's endpoints, with one row per node.
  * Takes at most VXC_STATUS_POLL_MS or --timeout, whichever is less. Returns 0, or an exit status

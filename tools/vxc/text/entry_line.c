@@ -10,7 +10,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#define EXACT_DOUBLE_MAX 9007199254740992.0 /* 2^53: doubles represent all integers up to this */
+/* 2^53: doubles represent all integers up to this */
+constexpr double EXACT_DOUBLE_MAX = 9007199254740992.0;
 
 /* The JSON members that each kind of line may have. */
 static const struct line_schema {

@@ -35,7 +35,7 @@ enum vxc_entry_kind {
 
 /* Limit on the commas and opening brackets outside a line's strings. A valid line has at most four,
  * and parsing takes about 100 bytes of memory for each. */
-#define VXC_ENTRY_LINE_PUNCTUATION_MAX 1000u
+constexpr unsigned VXC_ENTRY_LINE_PUNCTUATION_MAX = 1000;
 
 /* "map", "set", "multimap", "counter". */
 const char *vxc_entry_type_name(enum vxc_entry_kind kind);

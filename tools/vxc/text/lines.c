@@ -5,7 +5,7 @@
 #include <errno.h>
 #include <unistd.h>
 
-#define READ_SIZE (256u * 1024u)
+constexpr unsigned READ_SIZE = 256u * 1024u;
 
 void vxc_lines_init(struct vxc_lines *lines, int fd, size_t size_max)
 {

@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <wchar.h>
 
-#define TEXT_COLUMNS_MIN 16u /* a truncated cell keeps at least this width */
+constexpr unsigned TEXT_COLUMNS_MIN = 16; /* a truncated cell keeps at least this width */
 
 int vxc_out_mode_parse(const char *text, enum vxc_out_mode *mode)
 {

@@ -21,8 +21,8 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#define VXC_OUT_COLUMNS_MAX 20u
-#define VXC_OUT_TABLE_ROWS  1000u /* rows aligned together */
+constexpr unsigned VXC_OUT_COLUMNS_MAX = 20;
+constexpr unsigned VXC_OUT_TABLE_ROWS = 1000; /* rows aligned together */
 
 enum vxc_out_mode { VXC_OUT_AUTO, VXC_OUT_TABLE, VXC_OUT_JSON, VXC_OUT_JSONL, VXC_OUT_RAW };
 

@@ -16,7 +16,7 @@ struct element_ref {
     size_t index;
 };
 
-#define FIELD_NAMES_MAX 16u /* members that an object may have */
+constexpr unsigned FIELD_NAMES_MAX = 16; /* members that an object may have */
 
 struct field_names {
     const char *list[FIELD_NAMES_MAX];

@@ -24,7 +24,7 @@ void vxc_top_frame_line(struct vxc_top_frame *frame, enum vxc_top_style style, c
 
 /* ---- tables ---- */
 
-#define VXC_TOP_COLUMNS_MAX 16u
+constexpr unsigned VXC_TOP_COLUMNS_MAX = 16;
 
 struct vxc_top_column {
     const char *heading; /* "" hides a column whose cells are empty */

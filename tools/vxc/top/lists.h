@@ -12,9 +12,9 @@
 
 #include <poll.h>
 
-#define VXC_TOP_ROWS_MAX  200u   /* per list; more than a terminal can show */
-#define VXC_TOP_READ_MAX  10000u /* rows read per list and refresh */
-#define VXC_TOP_NAME_SIZE 128u   /* bytes; longer names are truncated */
+constexpr unsigned VXC_TOP_ROWS_MAX = 200;   /* per list; more than a terminal can show */
+constexpr unsigned VXC_TOP_READ_MAX = 10000; /* rows read per list and refresh */
+constexpr unsigned VXC_TOP_NAME_SIZE = 128;  /* bytes; longer names are truncated */
 
 /* A possibly truncated name of arbitrary bytes. */
 struct vxc_top_name {

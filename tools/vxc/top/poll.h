@@ -7,7 +7,7 @@
 #include "tools/vxc/status/findings.h"
 #include "tools/vxc/top/clients.h"
 
-#define VXC_TOP_WINDOW_MS 60000u /* the period over which flush latency is measured */
+constexpr unsigned VXC_TOP_WINDOW_MS = 60000; /* the period over which flush latency is measured */
 
 /* The `data` of a status poll row; NULL before its first poll, or if out of memory. */
 struct vxc_top_status_history {

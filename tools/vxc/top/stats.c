@@ -51,7 +51,7 @@ static uint64_t count_samples(const json_t *now, const json_t *before, const cha
     return sum < 0 ? 0 : (uint64_t)sum;
 }
 
-#define SECONDS_MIN 0.05 /* rates over shorter intervals are noise */
+constexpr double SECONDS_MIN = 0.05; /* rates over shorter intervals are noise */
 
 static double counter_increase(const struct vxc_top_status_history *h, const char *name)
 {

@@ -36,10 +36,10 @@
 #define uthash_fatal(message) vxc_fatal("import: %s", message)
 #include <uthash.h>
 
-#define PIPELINE_DEFAULT   512u
-#define PIPELINE_MAX       4000u           /* below the client's own limit */
-#define INFLIGHT_BYTES_MAX (16u * VXC_MIB) /* a single entry may exceed it */
-#define PROGRESS_MS        100u
+constexpr unsigned PIPELINE_DEFAULT = 512;
+constexpr unsigned PIPELINE_MAX = 4000;                /* below the client's own limit */
+constexpr unsigned INFLIGHT_BYTES_MAX = 16u * VXC_MIB; /* a single entry may exceed it */
+constexpr unsigned PROGRESS_MS = 100;
 
 /* ---- state ---- */
 

@@ -10,7 +10,7 @@
 
 #include "tools/vxc/typed/typed.h"
 
-#define VXC_TYPED_GUARD_REASON_SIZE 128u /* bytes */
+constexpr unsigned VXC_TYPED_GUARD_REASON_SIZE = 128; /* bytes */
 
 /* Whether the command was typed on a terminal that also shows its messages. */
 bool vxc_typed_guard_is_interactive(const struct vxc_cli *cli);

@@ -5,9 +5,10 @@
 #include "tools/inspect/value_json.h"
 #include "tools/vxc/text/text.h"
 
-#define NUMBER_TAGS     "lihydf"
-#define CELL_SIZE_MAX   (4u * VXC_KIB) /* bytes of a table cell; exceeds any terminal's width */
-#define FIELD_NAME_SIZE 32u
+#define NUMBER_TAGS "lihydf"
+/* bytes of a table cell; exceeds any terminal's width */
+constexpr unsigned CELL_SIZE_MAX = 4u * VXC_KIB;
+constexpr unsigned FIELD_NAME_SIZE = 32;
 
 static void append(struct vxc_buffer *out, struct vxc_slice bytes)
 {
