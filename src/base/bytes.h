@@ -115,10 +115,11 @@ static inline uint64_t vxc_load_be64(const uint8_t *p)
 void vxc_buffer_init(struct vxc_buffer *b);
 void vxc_buffer_free(struct vxc_buffer *b); /* leaves it empty; idempotent */
 
-int vxc_buffer_grow(struct vxc_buffer *b, size_t more); /* slow path of vxc_buffer_reserve */
+[[nodiscard]] int vxc_buffer_grow(struct vxc_buffer *b,
+                                  size_t more); /* slow path of vxc_buffer_reserve */
 
 /* Ensures capacity for `more` bytes. On VXC_ENOMEM nothing changes. */
-static inline int vxc_buffer_reserve(struct vxc_buffer *b, size_t more)
+[[nodiscard]] static inline int vxc_buffer_reserve(struct vxc_buffer *b, size_t more)
 {
     return more <= b->capacity - b->size ? 0 : vxc_buffer_grow(b, more);
 }
@@ -138,7 +139,8 @@ void vxc_buffer_format(struct vxc_buffer *b, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
 /* Appends; on VXC_ENOMEM nothing is appended. `data` must not point into b. */
-static inline int vxc_buffer_append(struct vxc_buffer *b, const void *data, size_t size)
+[[nodiscard]] static inline int vxc_buffer_append(struct vxc_buffer *b, const void *data,
+                                                  size_t size)
 {
     int rv = vxc_buffer_reserve(b, size);
 
@@ -149,7 +151,7 @@ static inline int vxc_buffer_append(struct vxc_buffer *b, const void *data, size
     return rv;
 }
 
-static inline int vxc_buffer_put_u8(struct vxc_buffer *b, uint8_t v)
+[[nodiscard]] static inline int vxc_buffer_put_u8(struct vxc_buffer *b, uint8_t v)
 {
     int rv = vxc_buffer_reserve(b, sizeof v);
 
@@ -160,7 +162,7 @@ static inline int vxc_buffer_put_u8(struct vxc_buffer *b, uint8_t v)
     return rv;
 }
 
-static inline int vxc_buffer_put_u16(struct vxc_buffer *b, uint16_t v)
+[[nodiscard]] static inline int vxc_buffer_put_u16(struct vxc_buffer *b, uint16_t v)
 {
     int rv = vxc_buffer_reserve(b, sizeof v);
 
@@ -171,7 +173,7 @@ static inline int vxc_buffer_put_u16(struct vxc_buffer *b, uint16_t v)
     return rv;
 }
 
-static inline int vxc_buffer_put_u32(struct vxc_buffer *b, uint32_t v)
+[[nodiscard]] static inline int vxc_buffer_put_u32(struct vxc_buffer *b, uint32_t v)
 {
     int rv = vxc_buffer_reserve(b, sizeof v);
 
@@ -182,7 +184,7 @@ static inline int vxc_buffer_put_u32(struct vxc_buffer *b, uint32_t v)
     return rv;
 }
 
-static inline int vxc_buffer_put_u64(struct vxc_buffer *b, uint64_t v)
+[[nodiscard]] static inline int vxc_buffer_put_u64(struct vxc_buffer *b, uint64_t v)
 {
     int rv = vxc_buffer_reserve(b, sizeof v);
 
@@ -194,7 +196,7 @@ static inline int vxc_buffer_put_u64(struct vxc_buffer *b, uint64_t v)
 }
 
 /* u32 length, then the bytes. */
-int vxc_buffer_put_bytes(struct vxc_buffer *b, struct vxc_slice bytes);
+[[nodiscard]] int vxc_buffer_put_bytes(struct vxc_buffer *b, struct vxc_slice bytes);
 
 /* ---- readers ---- */
 

@@ -14,16 +14,16 @@
 #define VXC_ERROR_KEY_FIELD "raw="
 
 /* Sets the code and message, and returns the code. err may be NULL. */
-int vxc_error_set(struct vxc_error *err, int code, const char *format, ...)
+[[nodiscard]] int vxc_error_set(struct vxc_error *err, int code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
 /* Puts "<prefix>: " in front of the text. Returns err->code (VXC_EINVAL when err is NULL). */
-int vxc_error_prefix(struct vxc_error *err, const char *format, ...)
+[[nodiscard]] int vxc_error_prefix(struct vxc_error *err, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
 /* The code for an errno value: ENOSPC and EDQUOT → VXC_ENOSPC, EROFS and EACCES → VXC_EREADONLY, …
  */
-int vxc_error_from_errno(int errnum);
+[[nodiscard]] int vxc_error_from_errno(int errnum);
 
 /* Whether the error is a lack of disk space or memory, so that a retry may succeed. */
 static inline bool vxc_is_resource_error(int code)

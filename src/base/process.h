@@ -27,7 +27,7 @@ static inline void vxc_process_to_fields(struct vxc_process process, struct vxc_
 }
 
 /* Appends the encoding. Returns 0 or VXC_ENOMEM. */
-int vxc_process_encode(struct vxc_process process, struct vxc_buffer *out);
+[[nodiscard]] int vxc_process_encode(struct vxc_process process, struct vxc_buffer *out);
 /* An empty or malformed encoding yields an unknown process. */
 struct vxc_process vxc_process_decode(struct vxc_slice bytes);
 

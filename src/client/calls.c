@@ -9,7 +9,7 @@ static struct vxc_request request_for(int operation, const char *name)
     return request;
 }
 
-static int fail_invalid(struct vxc_client *client, const char *text)
+[[nodiscard]] static int fail_invalid(struct vxc_client *client, const char *text)
 {
     (void)pthread_mutex_lock(&client->lock);
     (void)vxc_error_set(&client->error, VXC_EINVAL, "%s", text);
@@ -17,8 +17,9 @@ static int fail_invalid(struct vxc_client *client, const char *text)
     return VXC_EINVAL;
 }
 
-static int check_arguments_and_call(struct vxc_client *client, const struct vxc_request *request,
-                                    struct vxc_reply *reply)
+[[nodiscard]] static int check_arguments_and_call(struct vxc_client *client,
+                                                  const struct vxc_request *request,
+                                                  struct vxc_reply *reply)
 {
     struct vxc_reply empty = {.code = VXC_EINVAL,
                               .message = "the client and the object name must not be NULL"};
@@ -33,8 +34,9 @@ static int check_arguments_and_call(struct vxc_client *client, const struct vxc_
 }
 
 /* `found` and `number` may be NULL, and are written only on success. */
-static int call_for_result(struct vxc_client *client, const struct vxc_request *request,
-                           bool *found, int64_t *number)
+[[nodiscard]] static int call_for_result(struct vxc_client *client,
+                                         const struct vxc_request *request, bool *found,
+                                         int64_t *number)
 {
     struct vxc_reply reply;
     const int rv = check_arguments_and_call(client, request, &reply);
@@ -122,8 +124,8 @@ int vxc_map_size(struct vxc_client *client, const char *map, int64_t *size)
 
 /* ---- sets ---- */
 
-static int call_set_operation(struct vxc_client *client, int operation, const char *set,
-                              struct vxc_bytes value, bool *found)
+[[nodiscard]] static int call_set_operation(struct vxc_client *client, int operation,
+                                            const char *set, struct vxc_bytes value, bool *found)
 {
     struct vxc_request request = request_for(operation, set);
 
@@ -177,7 +179,8 @@ int vxc_counter_replace(struct vxc_client *client, const char *counter, int64_t 
 
 /* ---- locks ---- */
 
-static int fail_lock(struct vxc_client *client, int code, const char *lock, const char *text)
+[[nodiscard]] static int fail_lock(struct vxc_client *client, int code, const char *lock,
+                                   const char *text)
 {
     (void)pthread_mutex_lock(&client->lock);
     (void)vxc_error_set(&client->error, code, "lock %s: %s", lock, text);

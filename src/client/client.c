@@ -86,8 +86,8 @@ static const char *environment_endpoints(void)
 }
 
 /* Validates the options and fills in defaults. */
-static int check_options(const struct vxc_client_options *given, struct vxc_client_options *options,
-                         struct vxc_error *err)
+[[nodiscard]] static int check_options(const struct vxc_client_options *given,
+                                       struct vxc_client_options *options, struct vxc_error *err)
 {
     *options = vxc_client_options();
     if (given != NULL && given->struct_size != sizeof *options) {
@@ -120,7 +120,8 @@ static int check_options(const struct vxc_client_options *given, struct vxc_clie
     return 0;
 }
 
-static int create_core(struct vxc_client *client, const struct vxc_client_options *options)
+[[nodiscard]] static int create_core(struct vxc_client *client,
+                                     const struct vxc_client_options *options)
 {
     struct vxc_core_options core = {
         .namespace_name = vxc_slice_of(options->namespace_name),
@@ -145,7 +146,8 @@ static int create_core(struct vxc_client *client, const struct vxc_client_option
     return rv != 0 ? rv : vxc_core_create(&core, &client->core);
 }
 
-static int inherit_credentials(struct vxc_client *probe, const struct vxc_client *parent)
+[[nodiscard]] static int inherit_credentials(struct vxc_client *probe,
+                                             const struct vxc_client *parent)
 {
     int rv = vxc_client_tls_set(probe, parent->tls.dir, parent->tls.name);
 
@@ -153,7 +155,7 @@ static int inherit_credentials(struct vxc_client *probe, const struct vxc_client
     return rv != 0 ? rv : vxc_core_set_token(probe->core, vxc_core_token(parent->core));
 }
 
-static int load_credentials(struct vxc_client *client)
+[[nodiscard]] static int load_credentials(struct vxc_client *client)
 {
     const int rv = vxc_client_tls_set_from_environment(client);
 
@@ -161,8 +163,9 @@ static int load_credentials(struct vxc_client *client)
 }
 
 /* `parent` is NULL except for a probe. */
-static int create(const struct vxc_client_options *options, const struct vxc_client *parent,
-                  struct vxc_client **out, struct vxc_error *err)
+[[nodiscard]] static int create(const struct vxc_client_options *options,
+                                const struct vxc_client *parent, struct vxc_client **out,
+                                struct vxc_error *err)
 {
     struct vxc_client *client = vxc_calloc(1, sizeof *client);
     int rv;
@@ -419,8 +422,8 @@ static uint64_t deadline_of(const struct vxc_client *client, const struct vxc_re
     return vxc_client_now_ms(client) + timeout_ms;
 }
 
-static int submit(struct vxc_client *client, const struct vxc_request *request, void *data,
-                  vxc_reply_cb on_reply)
+[[nodiscard]] static int submit(struct vxc_client *client, const struct vxc_request *request,
+                                void *data, vxc_reply_cb on_reply)
 {
     struct vxc_error err = {0};
     const int rv = vxc_core_submit(client->core, request, vxc_client_now_ms(client),
@@ -517,7 +520,7 @@ static void explain_failure(struct vxc_client *client, struct vxc_reply *reply)
     (void)vxc_error_set(&client->error, reply->code, "%s", reply->message);
 }
 
-static int refuse_in_callback(struct vxc_client *client)
+[[nodiscard]] static int refuse_in_callback(struct vxc_client *client)
 {
     return !vxc_driver_within_callback(client)
                ? 0
@@ -592,7 +595,7 @@ static void on_session_done(void *data, int code, const char *text)
 
 /* Sets client->error after a deadline: VXC_ENOTPRIMARY, VXC_ECLOSED if no server was reached, or
  * VXC_ETIMEOUT. */
-static int set_timeout_error(struct vxc_client *client)
+[[nodiscard]] static int set_timeout_error(struct vxc_client *client)
 {
     const char *reason = vxc_core_disconnect_reason(client->core);
 
@@ -616,8 +619,9 @@ static int set_timeout_error(struct vxc_client *client)
 }
 
 /* The lock is held. */
-static int establish_session(struct vxc_client *client, uint64_t session, struct vxc_slice secret,
-                             uint64_t first_sequence, uint32_t timeout_ms, struct vxc_slice name)
+[[nodiscard]] static int establish_session(struct vxc_client *client, uint64_t session,
+                                           struct vxc_slice secret, uint64_t first_sequence,
+                                           uint32_t timeout_ms, struct vxc_slice name)
 {
     struct session_call call = {.client = client};
     int rv = refuse_in_callback(client);
@@ -681,7 +685,7 @@ int vxc_client_session_resume(struct vxc_client *client, const struct vxc_sessio
 }
 
 /* The lock is held. Loops, because a ready connection can break before this thread wakes. */
-static int await_ready_connection(struct vxc_client *client)
+[[nodiscard]] static int await_ready_connection(struct vxc_client *client)
 {
     const uint64_t deadline_ms = vxc_client_now_ms(client) + client->timeout_ms;
     struct waiting_thread waiter;
@@ -725,7 +729,7 @@ int vxc_client_ensure_session(struct vxc_client *client)
 }
 
 /* The lock is held. */
-static int close_session(struct vxc_client *client)
+[[nodiscard]] static int close_session(struct vxc_client *client)
 {
     struct vxc_reply reply = {.message = ""};
     struct blocking_call call = {.client = client, .reply = &reply};

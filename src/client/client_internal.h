@@ -193,12 +193,13 @@ static inline uint64_t vxc_client_now_ms(const struct vxc_client *client)
 /* ---- auth/identity.c; the lock is held ---- */
 
 uint64_t vxc_identity_process_id(const struct vxc_clock *clock);
-int vxc_identity_set_token_file(struct vxc_client *client, const char *file); /* VXC_ENOMEM */
-int vxc_identity_set_from_environment(struct vxc_client *client);
+[[nodiscard]] int vxc_identity_set_token_file(struct vxc_client *client,
+                                              const char *file); /* VXC_ENOMEM */
+[[nodiscard]] int vxc_identity_set_from_environment(struct vxc_client *client);
 /* Loads the token into the core before a connection attempt. VXC_EINVAL, VXC_ENOMEM. */
-int vxc_identity_load(struct vxc_client *client, struct vxc_error *err);
+[[nodiscard]] int vxc_identity_load(struct vxc_client *client, struct vxc_error *err);
 /* Call it before the hello. VXC_EDENIED: the token must not be sent on this connection. */
-int vxc_identity_check_transport(struct vxc_client *client);
+[[nodiscard]] int vxc_identity_check_transport(struct vxc_client *client);
 /* Whether the token file or a TLS file has changed since vxc_identity_load(). */
 bool vxc_identity_has_changed(const struct vxc_client *client);
 
@@ -219,11 +220,12 @@ void vxc_auth_backoff_on_input(struct vxc_client *client);
 
 /* Opens a session with the default timeout if there is none, and waits for it. VXC_ESESSION: an
  * earlier session was lost. */
-int vxc_client_ensure_session(struct vxc_client *client);
+[[nodiscard]] int vxc_client_ensure_session(struct vxc_client *client);
 /* Creates a probe for this endpoint with the cluster id and credentials of `client`, whose lock is
  * held. */
-int vxc_client_create_probe(const struct vxc_client *client, const struct vxc_endpoint *endpoint,
-                            struct vxc_client **probe);
+[[nodiscard]] int vxc_client_create_probe(const struct vxc_client *client,
+                                          const struct vxc_endpoint *endpoint,
+                                          struct vxc_client **probe);
 
 /* ---- connection/probe.c; the lock is held ---- */
 
@@ -292,29 +294,29 @@ uint64_t vxc_socket_due_ms(const struct vxc_client *client);
 
 /* Loads the TLS directory for future connections; NULL or "" = plaintext. On VXC_EINVAL or
  * VXC_ENOMEM, client->error has the reason. */
-int vxc_client_tls_set(struct vxc_client *client, const char *dir, const char *name);
-int vxc_client_tls_set_from_environment(struct vxc_client *client);
+[[nodiscard]] int vxc_client_tls_set(struct vxc_client *client, const char *dir, const char *name);
+[[nodiscard]] int vxc_client_tls_set_from_environment(struct vxc_client *client);
 void vxc_client_tls_free(struct vxc_client *client);
 
 /* Creates the TLS stream for the socket. VXC_ENOMEM. */
-int vxc_client_tls_begin(struct vxc_client *client);
+[[nodiscard]] int vxc_client_tls_begin(struct vxc_client *client);
 /* Continues the handshake. 0: complete, and *rest is the input that followed it. VXC_EBUSY: more
  * input is needed. Other errors set client->error. */
-int vxc_client_tls_handshake(struct vxc_client *client, struct vxc_slice *rest);
+[[nodiscard]] int vxc_client_tls_handshake(struct vxc_client *client, struct vxc_slice *rest);
 void vxc_client_tls_close(struct vxc_client *client);
 
 /* Decrypts from *in into client->read_buffer. An empty *plaintext means that *in is consumed.
  * VXC_ECLOSED, VXC_EPROTO, VXC_ENOMEM. */
-int vxc_client_tls_decrypt(struct vxc_client *client, struct vxc_slice *in,
-                           struct vxc_slice *plaintext, struct vxc_error *err);
+[[nodiscard]] int vxc_client_tls_decrypt(struct vxc_client *client, struct vxc_slice *in,
+                                         struct vxc_slice *plaintext, struct vxc_error *err);
 /* Encrypts and sends the core's output. VXC_EBUSY: the socket is full. VXC_ECLOSED: see errno. */
-int vxc_client_tls_write(struct vxc_client *client);
+[[nodiscard]] int vxc_client_tls_write(struct vxc_client *client);
 /* Whether encrypted bytes wait to be sent. */
 bool vxc_client_tls_has_output(const struct vxc_client *client);
 
 /* ---- driver.c; the lock is held ---- */
 
-int vxc_driver_init(struct vxc_client *client); /* VXC_EIO, VXC_ENOMEM */
+[[nodiscard]] int vxc_driver_init(struct vxc_client *client); /* VXC_EIO, VXC_ENOMEM */
 void vxc_driver_deinit(struct vxc_client *client);
 /* The core's hooks around a callback, which release and reacquire the lock. */
 void vxc_driver_before_callback(void *client);
@@ -350,7 +352,7 @@ void vxc_waiting_thread_complete(struct waiting_thread *waiter);
 void vxc_keepalive_init(struct vxc_client *client);
 void vxc_keepalive_deinit(struct vxc_client *client);
 /* Starts the keepalive thread, unless it exists or the application's loop drives. VXC_ENOMEM. */
-int vxc_keepalive_start(struct vxc_client *client);
+[[nodiscard]] int vxc_keepalive_start(struct vxc_client *client);
 void vxc_keepalive_on_driver_released(struct vxc_client *client);
 /* Makes the keepalive thread release the driver role. Releases the lock while it waits. */
 void vxc_keepalive_preempt(struct vxc_client *client);

@@ -230,7 +230,7 @@ static void *driver_main(void *data)
     return NULL;
 }
 
-static int create_thread(struct vxc_client *client)
+[[nodiscard]] static int create_thread(struct vxc_client *client)
 {
     const int rv = vxc_thread_create(&client->thread, driver_main, client);
 

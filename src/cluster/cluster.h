@@ -67,7 +67,8 @@ void vxc_cluster_id_text(const uint8_t id[VXC_CLUSTER_ID_SIZE],
                          char text[VXC_CLUSTER_ID_TEXT_SIZE]);
 /* Parses a cluster id. VXC_EINVAL if malformed or all zeros, which a node shows before it has an
  * id. */
-int vxc_cluster_parse_id(const char *text, uint8_t id[VXC_CLUSTER_ID_SIZE], struct vxc_error *err);
+[[nodiscard]] int vxc_cluster_parse_id(const char *text, uint8_t id[VXC_CLUSTER_ID_SIZE],
+                                       struct vxc_error *err);
 /* Formats the ids as "1,2,3". */
 void vxc_member_ids_text(const struct vxc_configuration *members,
                          char text[VXC_MEMBER_IDS_TEXT_SIZE]);
@@ -85,20 +86,21 @@ struct vxc_cluster_address_list {
 
 /* Parses "1=host:port,2=host:port,...". Ids and addresses must be unique. On VXC_EINVAL, `err`
  * names the invalid item. */
-int vxc_cluster_parse_initial(const char *text, struct vxc_cluster_address_list *spec,
-                              struct vxc_error *err);
+[[nodiscard]] int vxc_cluster_parse_initial(const char *text, struct vxc_cluster_address_list *spec,
+                                            struct vxc_error *err);
 /* Parses "host:port,host:port,...". */
-int vxc_cluster_parse_join(const char *text, struct vxc_cluster_address_list *spec,
-                           struct vxc_error *err);
+[[nodiscard]] int vxc_cluster_parse_join(const char *text, struct vxc_cluster_address_list *spec,
+                                         struct vxc_error *err);
 
 /* Parses --discover, "host,host:port,...". `port` is the default port. */
-int vxc_cluster_parse_discover(const char *text, uint16_t port,
-                               struct vxc_cluster_address_list *spec, struct vxc_error *err);
+[[nodiscard]] int vxc_cluster_parse_discover(const char *text, uint16_t port,
+                                             struct vxc_cluster_address_list *spec,
+                                             struct vxc_error *err);
 
 /* Parses --advertise, "HOST" or "HOST:PORT". An IPv6 `host` gets brackets. *port is 0 if not
  * given. */
-int vxc_cluster_parse_advertised(const char *text, char host[VXC_ADDRESS_TEXT_MAX], uint16_t *port,
-                                 struct vxc_error *err);
+[[nodiscard]] int vxc_cluster_parse_advertised(const char *text, char host[VXC_ADDRESS_TEXT_MAX],
+                                               uint16_t *port, struct vxc_error *err);
 
 /* Whether two "host:port" addresses are equivalent, without resolving names. */
 bool vxc_address_is_same(const char *a, const char *b);
@@ -107,8 +109,9 @@ bool vxc_address_is_same(const char *a, const char *b);
 void vxc_address_copy(char to[VXC_ADDRESS_TEXT_MAX], struct vxc_slice from);
 bool vxc_address_is_loopback(const char *address);
 /* VXC_EINVAL if a new member would be on loopback, where a voter on a network cannot reach it. */
-int vxc_address_check_reachable_by_voter(const char *address, uint64_t voter_id,
-                                         const char *voter_address, struct vxc_error *err);
+[[nodiscard]] int vxc_address_check_reachable_by_voter(const char *address, uint64_t voter_id,
+                                                       const char *voter_address,
+                                                       struct vxc_error *err);
 
 /* Returns the address listed for `id`, or NULL. */
 const char *vxc_cluster_address_list_find(const struct vxc_cluster_address_list *spec, uint64_t id);
@@ -150,8 +153,8 @@ struct vxc_cluster_options {
     void (*read_founders)(void *data, struct vxc_configuration *founders);
 };
 
-int vxc_cluster_create(const struct vxc_cluster_options *options, struct vxc_cluster **cluster,
-                       struct vxc_error *err);
+[[nodiscard]] int vxc_cluster_create(const struct vxc_cluster_options *options,
+                                     struct vxc_cluster **cluster, struct vxc_error *err);
 /* Closes all connections. Accepts NULL. */
 void vxc_cluster_free(struct vxc_cluster *cluster);
 
@@ -190,7 +193,8 @@ void vxc_cluster_on_node_discovered(struct vxc_cluster *cluster, uint64_t node_i
 uint64_t vxc_cluster_turn(struct vxc_cluster *cluster);
 
 /* Sends a snapshot transfer message. VXC_ECLOSED: no connection; VXC_EBUSY: its buffer is full. */
-int vxc_cluster_send(struct vxc_cluster *cluster, uint64_t peer, const struct vxc_message *message);
+[[nodiscard]] int vxc_cluster_send(struct vxc_cluster *cluster, uint64_t peer,
+                                   const struct vxc_message *message);
 
 bool vxc_cluster_is_send_buffer_full(struct vxc_cluster *cluster, uint64_t peer);
 
@@ -251,7 +255,8 @@ struct vxc_failover_removal {
 /* NULL if no failover has removed this node. */
 const struct vxc_failover_removal *vxc_cluster_failover_removal(const struct vxc_cluster *cluster);
 /* Describes the removal in `err` and returns VXC_EFOREIGN. */
-int vxc_failover_removal_to_error(const struct vxc_failover_removal *fence, struct vxc_error *err);
+[[nodiscard]] int vxc_failover_removal_to_error(const struct vxc_failover_removal *fence,
+                                                struct vxc_error *err);
 
 /* Why the cluster has refused this node, or NULL if it has not. */
 const struct vxc_error *vxc_cluster_own_refusal_error(const struct vxc_cluster *cluster);

@@ -283,8 +283,8 @@ void vxc_link_on_members(struct link *link, struct vxc_slice payload)
     }
 }
 
-static int put_member(struct vxc_message *m, struct vxc_buffer *raw, uint64_t id,
-                      const char *address)
+[[nodiscard]] static int put_member(struct vxc_message *m, struct vxc_buffer *raw, uint64_t id,
+                                    const char *address)
 {
     uint8_t key[8];
     int rv;

@@ -28,16 +28,17 @@ static struct vxc_slice secret_of(const struct link *link, enum vxc_secret_slot 
     return vxc_secret_trim(vxc_buffer_slice(&link->cluster->secrets.slots[which].bytes));
 }
 
-static int sign_handshake_message(struct link *link, enum vxc_handshake_role prover,
-                                  const struct vxc_message *m, struct vxc_slice *proof,
-                                  uint8_t out[VXC_PROOF_SIZE])
+[[nodiscard]] static int sign_handshake_message(struct link *link, enum vxc_handshake_role prover,
+                                                const struct vxc_message *m,
+                                                struct vxc_slice *proof,
+                                                uint8_t out[VXC_PROOF_SIZE])
 {
     return vxc_transcript_sign(&link->transcript, prover, secret_of(link, link->secret), m, proof,
                                out);
 }
 
-static int check_proof(struct link *link, enum vxc_handshake_role prover,
-                       const struct vxc_frame *frame, struct vxc_slice proof)
+[[nodiscard]] static int check_proof(struct link *link, enum vxc_handshake_role prover,
+                                     const struct vxc_frame *frame, struct vxc_slice proof)
 {
     struct vxc_slice secrets[VXC_SECRET_COUNT];
 
@@ -167,7 +168,8 @@ void vxc_peer_read_address(struct vxc_slice advertised, const char *from,
 }
 
 /* Validates a hello, as far as possible before the proof, and stores the peer's identity. */
-static int read_hello(struct link *link, const struct vxc_msg_peer_hello *m, struct vxc_error *err)
+[[nodiscard]] static int read_hello(struct link *link, const struct vxc_msg_peer_hello *m,
+                                    struct vxc_error *err)
 {
     struct vxc_cluster *c = link->cluster;
     struct peer_identity *identity = &link->other;
@@ -255,8 +257,8 @@ void vxc_link_on_hello(struct link *link, const struct vxc_frame *frame)
 
 /* ---- the dialer's side ---- */
 
-static int read_challenge(struct link *link, const struct vxc_msg_peer_challenge *m,
-                          struct vxc_error *err)
+[[nodiscard]] static int read_challenge(struct link *link, const struct vxc_msg_peer_challenge *m,
+                                        struct vxc_error *err)
 {
     struct vxc_cluster *c = link->cluster;
 
@@ -305,7 +307,7 @@ static bool assign_peer_id(struct link *link)
 }
 
 /* Fails only with VXC_ENOMEM. */
-static int send_proof(struct link *link)
+[[nodiscard]] static int send_proof(struct link *link)
 {
     const struct vxc_configuration *founders = vxc_cluster_founders(link->cluster);
     struct vxc_message m = {.kind = VXC_KIND_PEER_PROOF};
@@ -424,7 +426,8 @@ static void stop_node_started_without_data(struct link *link)
 }
 
 /* Checks the cluster id, data directory, membership and founders of an authenticated dialer. */
-static int check_dialer(struct link *link, struct vxc_slice founders, struct vxc_error *err)
+[[nodiscard]] static int check_dialer(struct link *link, struct vxc_slice founders,
+                                      struct vxc_error *err)
 {
     struct vxc_cluster *c = link->cluster;
     int rv;

@@ -261,8 +261,10 @@ void vxc_link_on_partial_frame(void *data, struct vxc_conn *conn);
  * backlog. */
 void vxc_link_send_urgent(struct link *link);
 /* Appends a message to the connection. */
-int vxc_link_send(struct link *link, const struct vxc_message *message, uint8_t flags);
-int vxc_peer_send(struct vxc_conn *conn, const struct vxc_message *message, uint8_t flags);
+[[nodiscard]] int vxc_link_send(struct link *link, const struct vxc_message *message,
+                                uint8_t flags);
+[[nodiscard]] int vxc_peer_send(struct vxc_conn *conn, const struct vxc_message *message,
+                                uint8_t flags);
 /* How many more bytes fit below the link's send buffer limit. */
 size_t vxc_link_send_space(const struct link *link);
 /* Moves the replica's messages for the peer into the connection, until it is full. */
@@ -320,11 +322,11 @@ void vxc_link_on_hello(struct link *link, const struct vxc_frame *frame);
 
 bool vxc_cluster_has_secret(const struct vxc_cluster *c);
 /* Returns 0 if the handshake may begin, or VXC_ESECRET. Sets other.is_anonymous. */
-int vxc_link_check_trust(struct link *link, struct vxc_error *err);
+[[nodiscard]] int vxc_link_check_trust(struct link *link, struct vxc_error *err);
 /* Like vxc_link_check_trust(), for any connection of a node without a secret. */
-int vxc_conn_check_peer_without_secret(const struct vxc_conn *conn, bool outgoing,
-                                       bool refuses_anonymous, bool *is_anonymous,
-                                       struct vxc_error *err);
+[[nodiscard]] int vxc_conn_check_peer_without_secret(const struct vxc_conn *conn, bool outgoing,
+                                                     bool refuses_anonymous, bool *is_anonymous,
+                                                     struct vxc_error *err);
 /* Whether a refusal on this link is trusted enough to stop the node. */
 bool vxc_link_is_trusted_to_stop_node(const struct link *link);
 /* Logs an incoming link that closes before sending its proof. */
@@ -335,8 +337,9 @@ void vxc_link_log_incomplete_handshake(const struct link *link, int code);
 /* Checks whether an authenticated node may participate under the identity that it claims.
  * VXC_EFOREIGN is permanent; other errors are temporary. `err` has the cause and the remedy. The
  * last index is checked only for incoming links. */
-int vxc_cluster_check_membership(struct vxc_cluster *c, const struct peer_identity *identity,
-                                 bool incoming, struct vxc_error *err);
+[[nodiscard]] int vxc_cluster_check_membership(struct vxc_cluster *c,
+                                               const struct peer_identity *identity, bool incoming,
+                                               struct vxc_error *err);
 /* On the primary, proposes missing updates to the member table. Returns true if it proposed any. */
 bool vxc_cluster_update_member_table(struct vxc_cluster *c, uint64_t now_ms);
 /* Whether the member table records a different data directory for this node id. */
@@ -358,8 +361,9 @@ void vxc_cluster_log_refusal(struct vxc_cluster *c, struct peer *peer, enum vxc_
 void vxc_peer_identity_set_cluster_id(struct peer_identity *identity, struct vxc_slice id);
 /* VXC_EFOREIGN: the peer's cluster is not the one that this node has, is pinned to, or is already
  * connected to. */
-int vxc_cluster_check_peer_cluster_id(const struct vxc_cluster *c,
-                                      const struct peer_identity *identity, struct vxc_error *err);
+[[nodiscard]] int vxc_cluster_check_peer_cluster_id(const struct vxc_cluster *c,
+                                                    const struct peer_identity *identity,
+                                                    struct vxc_error *err);
 /* Handles a cluster id received on an open link. Closes the link if it is another cluster's. */
 void vxc_link_on_cluster_id(struct link *link, struct vxc_slice id);
 /* Once this node has a cluster id, sends it on the open links and checks their ids against it. */
@@ -367,8 +371,9 @@ void vxc_cluster_announce_cluster_id(struct vxc_cluster *c);
 
 /* Reports a conflict and returns VXC_ECONFLICT if the peer has this cluster's id, but not the data
  * directory that the cluster has recorded for it. */
-int vxc_cluster_check_duplicate_restore(struct vxc_cluster *c, const struct peer_identity *identity,
-                                        struct vxc_error *err);
+[[nodiscard]] int vxc_cluster_check_duplicate_restore(struct vxc_cluster *c,
+                                                      const struct peer_identity *identity,
+                                                      struct vxc_error *err);
 /* Handles a peer's VXC_ECONFLICT refusal, which means that the two nodes come from different
  * restores of one cluster. */
 void vxc_cluster_on_duplicate_restore_error(struct vxc_cluster *c,
@@ -378,8 +383,9 @@ void vxc_cluster_on_duplicate_restore_error(struct vxc_cluster *c,
 const struct vxc_configuration *vxc_cluster_founders(struct vxc_cluster *c);
 /* Compares the founders of an authenticated peer with ours. VXC_EINVAL: they differ, and the
  * conflict is reported; VXC_EPROTO. */
-int vxc_cluster_check_founders(struct vxc_cluster *c, const struct peer_identity *identity,
-                               struct vxc_slice founders, struct vxc_error *err);
+[[nodiscard]] int vxc_cluster_check_founders(struct vxc_cluster *c,
+                                             const struct peer_identity *identity,
+                                             struct vxc_slice founders, struct vxc_error *err);
 /* Reports that an authenticated peer has other founders, and stops this node if it must yield. */
 void vxc_cluster_on_founding_conflict(struct vxc_cluster *c, const struct peer_identity *identity,
                                       const char *text);
@@ -409,7 +415,7 @@ bool vxc_link_reject_if_removed_by_failover(struct link *link);
 void vxc_link_on_failover_removal(struct link *link, struct vxc_slice payload);
 /* Handles the epoch errors of vxc_replica_receive() and returns 0. Returns other codes
  * unchanged. */
-int vxc_link_handle_epoch_error(struct link *link, int code);
+[[nodiscard]] int vxc_link_handle_epoch_error(struct link *link, int code);
 
 /* ---- cluster_wan.c ---- */
 
@@ -420,16 +426,20 @@ uint32_t vxc_link_ack_timeout_ms(const struct link *link);
 
 /* ---- cluster_message_site.c ---- */
 
-int vxc_site_message_encode(const struct vxc_peer_message *message, struct vxc_buffer *out);
-int vxc_site_message_decode(const struct vxc_message *message, struct vxc_peer_message *out);
+[[nodiscard]] int vxc_site_message_encode(const struct vxc_peer_message *message,
+                                          struct vxc_buffer *out);
+[[nodiscard]] int vxc_site_message_decode(const struct vxc_message *message,
+                                          struct vxc_peer_message *out);
 
 /* ---- cluster_message.c ---- */
 
 /* Appends the message as a frame. Appends nothing on VXC_ENOMEM or VXC_ETOOBIG. */
-int vxc_peer_message_encode(const struct vxc_peer_message *message, struct vxc_buffer *out);
+[[nodiscard]] int vxc_peer_message_encode(const struct vxc_peer_message *message,
+                                          struct vxc_buffer *out);
 /* Decodes a frame. `message` borrows from the payload and from `entries`, which must hold
  * VXC_PEER_ENTRIES_MAX. VXC_EKIND: not a replica message; VXC_EPROTO: malformed. */
-int vxc_peer_message_decode(uint16_t kind, struct vxc_slice payload, uint64_t peer,
-                            struct vxc_engine_entry *entries, struct vxc_peer_message *message);
+[[nodiscard]] int vxc_peer_message_decode(uint16_t kind, struct vxc_slice payload, uint64_t peer,
+                                          struct vxc_engine_entry *entries,
+                                          struct vxc_peer_message *message);
 
 #endif

@@ -18,8 +18,8 @@ static uint64_t start_count(uint64_t run_id)
 
 /* Rejects an outdated copy of a data directory. A copy that was started as often as the original
  * has the same start count, but a different run id. */
-static int check_run_id(const struct peer_identity *identity, uint64_t known_run_id,
-                        struct vxc_error *err)
+[[nodiscard]] static int check_run_id(const struct peer_identity *identity, uint64_t known_run_id,
+                                      struct vxc_error *err)
 {
     if (identity->run_id == known_run_id ||
         start_count(identity->run_id) > start_count(known_run_id)) {
@@ -33,8 +33,9 @@ static int check_run_id(const struct peer_identity *identity, uint64_t known_run
         identity->id, start_count(identity->run_id), start_count(known_run_id));
 }
 
-static int check_member_table(struct vxc_cluster *c, const struct peer_identity *identity,
-                              struct vxc_error *err)
+[[nodiscard]] static int check_member_table(struct vxc_cluster *c,
+                                            const struct peer_identity *identity,
+                                            struct vxc_error *err)
 {
     struct vxc_member_view member;
 
@@ -79,9 +80,9 @@ bool vxc_cluster_is_provisional_single_node(const struct vxc_cluster *c)
 
 /* Checks the peer against its previous handshake and, on the primary, against its acknowledged log
  * index. */
-static int check_against_last_seen_state(struct vxc_cluster *c,
-                                         const struct peer_identity *identity,
-                                         struct vxc_error *err)
+[[nodiscard]] static int check_against_last_seen_state(struct vxc_cluster *c,
+                                                       const struct peer_identity *identity,
+                                                       struct vxc_error *err)
 {
     const struct peer *peer = vxc_cluster_peer(c, identity->id);
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];

@@ -17,7 +17,8 @@ static_assert(VXC_FRAME_HEADER_SIZE + 4 * 8 + 4 + 4 + ENTRY_HEADER_SIZE + VXC_EN
 /* ---- encoding ---- */
 
 /* Bypasses the general codec, so that the entries are copied only once. */
-static int encode_append(uint16_t kind, const struct vxc_engine_message *m, struct vxc_buffer *out)
+[[nodiscard]] static int encode_append(uint16_t kind, const struct vxc_engine_message *m,
+                                       struct vxc_buffer *out)
 {
     size_t size = 0;
     size_t at;
@@ -160,7 +161,8 @@ int vxc_peer_message_encode(const struct vxc_peer_message *message, struct vxc_b
 
 /* ---- decoding ---- */
 
-static int decode_entries(struct vxc_slice bytes, uint32_t count, struct vxc_engine_entry *entries)
+[[nodiscard]] static int decode_entries(struct vxc_slice bytes, uint32_t count,
+                                        struct vxc_engine_entry *entries)
 {
     struct vxc_reader r = vxc_reader(bytes);
 
@@ -178,8 +180,9 @@ static int decode_entries(struct vxc_slice bytes, uint32_t count, struct vxc_eng
     return vxc_reader_at_end(&r) ? 0 : VXC_EPROTO;
 }
 
-static int decode_append(const struct vxc_msg_peer_append *m, struct vxc_engine_entry *entries,
-                         struct vxc_engine_message *out)
+[[nodiscard]] static int decode_append(const struct vxc_msg_peer_append *m,
+                                       struct vxc_engine_entry *entries,
+                                       struct vxc_engine_message *out)
 {
     if (m->count > VXC_PEER_ENTRIES_MAX || decode_entries(m->entries, m->count, entries) != 0) {
         return VXC_EPROTO;

@@ -80,7 +80,8 @@ int vxc_site_message_encode(const struct vxc_peer_message *message, struct vxc_b
     return vxc_message_frame(&m, VXC_FRAME_EVENT, 0, out);
 }
 
-static int decode_failover(const struct vxc_msg_peer_failover *m, struct vxc_peer_failover *out)
+[[nodiscard]] static int decode_failover(const struct vxc_msg_peer_failover *m,
+                                         struct vxc_peer_failover *out)
 {
     if (m->voters.size % 4 != 0 || m->voters.size > sizeof out->voters) {
         return VXC_EPROTO;

@@ -35,8 +35,8 @@ struct address_list_item {
     bool port_is_optional;
 };
 
-static int invalid_item_error(const struct address_list_item *item, const char *what,
-                              struct vxc_error *err)
+[[nodiscard]] static int invalid_item_error(const struct address_list_item *item, const char *what,
+                                            struct vxc_error *err)
 {
     return vxc_error_set(err, VXC_EINVAL, "item %" PRIu32 ", \"%.*s%s\": %s", item->position,
                          item->size < QUOTED_CHARS_MAX ? (int)item->size : QUOTED_CHARS_MAX,
@@ -143,8 +143,9 @@ static bool is_host(const char *host, size_t size)
 
 /* ---- list items ---- */
 
-static int read_address(const struct address_list_item *item, const char *text, size_t size,
-                        struct vxc_cluster_address *member, struct vxc_error *err)
+[[nodiscard]] static int read_address(const struct address_list_item *item, const char *text,
+                                      size_t size, struct vxc_cluster_address *member,
+                                      struct vxc_error *err)
 {
     const char *colon = memrchr(text, ':', size);
     size_t host_size = colon == NULL ? 0 : (size_t)(colon - text);
@@ -175,8 +176,8 @@ static int read_address(const struct address_list_item *item, const char *text, 
     return 0;
 }
 
-static int read_id(const struct address_list_item *item, size_t size, uint64_t *id,
-                   struct vxc_error *err)
+[[nodiscard]] static int read_id(const struct address_list_item *item, size_t size, uint64_t *id,
+                                 struct vxc_error *err)
 {
     if (!read_number(item->text, size, UINT32_MAX, id)) {
         return invalid_item_error(item, "the id must be a number from 1 to 4294967295", err);
@@ -185,8 +186,8 @@ static int read_id(const struct address_list_item *item, size_t size, uint64_t *
 }
 
 /* Parses "ID=HOST:PORT", or "HOST:PORT" if `with_id` is false. */
-static int read_item(const struct address_list_item *item, bool with_id,
-                     struct vxc_cluster_address *member, struct vxc_error *err)
+[[nodiscard]] static int read_item(const struct address_list_item *item, bool with_id,
+                                   struct vxc_cluster_address *member, struct vxc_error *err)
 {
     const char *equals = memchr(item->text, '=', item->size);
     size_t id_size = equals == NULL ? 0 : (size_t)(equals - item->text);
@@ -207,9 +208,10 @@ static int read_item(const struct address_list_item *item, bool with_id,
     return rv != 0 ? rv : read_address(item, equals + 1, item->size - id_size - 1, member, err);
 }
 
-static int check_unique(const struct address_list_item *item,
-                        const struct vxc_cluster_address_list *spec,
-                        const struct vxc_cluster_address *member, struct vxc_error *err)
+[[nodiscard]] static int check_unique(const struct address_list_item *item,
+                                      const struct vxc_cluster_address_list *spec,
+                                      const struct vxc_cluster_address *member,
+                                      struct vxc_error *err)
 {
     for (uint32_t i = 0; i < spec->count; i++) {
         if (member->id != 0 && spec->members[i].id == member->id) {
@@ -223,8 +225,8 @@ static int check_unique(const struct address_list_item *item,
 }
 
 /* If default_port is 0, every item needs a port. */
-static int parse(const char *text, bool with_id, uint16_t default_port,
-                 struct vxc_cluster_address_list *spec, struct vxc_error *err)
+[[nodiscard]] static int parse(const char *text, bool with_id, uint16_t default_port,
+                               struct vxc_cluster_address_list *spec, struct vxc_error *err)
 {
     struct vxc_cluster_address_list parsed = {0};
     struct address_list_item item = {.port_is_optional = default_port != 0};

@@ -13,6 +13,6 @@ void vxc_append_compress(struct vxc_buffer *out, size_t at, struct vxc_buffer *s
 
 /* Replaces the contents of `raw` with the peer_append payload that the payload of a peer_append_lz4
  * frame contains. VXC_EPROTO: it is malformed or exceeds the frame size limit; VXC_ENOMEM. */
-int vxc_append_decompress(struct vxc_slice payload, struct vxc_buffer *raw);
+[[nodiscard]] int vxc_append_decompress(struct vxc_slice payload, struct vxc_buffer *raw);
 
 #endif

@@ -9,8 +9,8 @@ enum {
     PROGRESS_CHECK_MS = 100, /* between checks of a link's progress, which cost a system call */
 };
 
-static int send_frame(struct vxc_conn *conn, const struct vxc_message *message, uint8_t flags,
-                      uint32_t request_id)
+[[nodiscard]] static int send_frame(struct vxc_conn *conn, const struct vxc_message *message,
+                                    uint8_t flags, uint32_t request_id)
 {
     struct vxc_buffer *out = vxc_conn_out(conn);
     int rv;
@@ -98,8 +98,8 @@ static void free_buffer_if_oversized(struct vxc_buffer *scratch)
     }
 }
 
-static int decode_peer_frame(struct link *link, const struct vxc_frame *frame,
-                             struct vxc_peer_message *message)
+[[nodiscard]] static int decode_peer_frame(struct link *link, const struct vxc_frame *frame,
+                                           struct vxc_peer_message *message)
 {
     struct vxc_cluster *c = link->cluster;
     int rv;
@@ -201,7 +201,8 @@ static void compress_append(struct vxc_cluster *c, struct vxc_buffer *out, size_
     free_buffer_if_oversized(&c->compressed);
 }
 
-static int send_peer_message(struct link *link, const struct vxc_peer_message *message)
+[[nodiscard]] static int send_peer_message(struct link *link,
+                                           const struct vxc_peer_message *message)
 {
     struct vxc_buffer *out = vxc_conn_out(link->conn);
     size_t at;

@@ -16,7 +16,8 @@ static const char *const LABELS[] = {
 };
 
 /* Finds the proof within the payload; size 0 if it has none. VXC_EPROTO. */
-static int find_proof(uint16_t kind, struct vxc_slice payload, struct vxc_slice *proof)
+[[nodiscard]] static int find_proof(uint16_t kind, struct vxc_slice payload,
+                                    struct vxc_slice *proof)
 {
     struct vxc_message m;
 
@@ -65,8 +66,8 @@ int vxc_transcript_add(struct vxc_handshake_transcript *t, uint16_t kind, struct
 }
 
 /* Builds the input of the HMAC. VXC_ENOMEM. */
-static int build_hmac_input(const struct vxc_handshake_transcript *t,
-                            enum vxc_handshake_role prover, struct vxc_buffer *out)
+[[nodiscard]] static int build_hmac_input(const struct vxc_handshake_transcript *t,
+                                          enum vxc_handshake_role prover, struct vxc_buffer *out)
 {
     int rv = vxc_buffer_append(out, LABELS[prover], strlen(LABELS[prover]) + 1);
 

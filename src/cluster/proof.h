@@ -39,25 +39,27 @@ struct vxc_handshake_transcript {
 
 /* Adds the payload of peer_hello, peer_challenge or peer_proof, in this order, or of
  * peer_discover and its reply. VXC_EPROTO: it is none of these; VXC_ENOMEM. */
-int vxc_transcript_add(struct vxc_handshake_transcript *transcript, uint16_t kind,
-                       struct vxc_slice payload);
+[[nodiscard]] int vxc_transcript_add(struct vxc_handshake_transcript *transcript, uint16_t kind,
+                                     struct vxc_slice payload);
 
 /* Computes the proof of the transcript so far. VXC_ENOMEM. */
-int vxc_transcript_compute_proof(const struct vxc_handshake_transcript *transcript,
-                                 enum vxc_handshake_role prover, struct vxc_slice secret,
-                                 uint8_t proof[VXC_PROOF_SIZE]);
+[[nodiscard]] int vxc_transcript_compute_proof(const struct vxc_handshake_transcript *transcript,
+                                               enum vxc_handshake_role prover,
+                                               struct vxc_slice secret,
+                                               uint8_t proof[VXC_PROOF_SIZE]);
 
 /* Adds a message that is about to be sent, and computes the proof of the transcript. `proof` is the
  * message's field; it is set to `out`, or is empty without a secret. VXC_ENOMEM. */
-int vxc_transcript_sign(struct vxc_handshake_transcript *transcript, enum vxc_handshake_role prover,
-                        struct vxc_slice secret, const struct vxc_message *message,
-                        struct vxc_slice *proof, uint8_t out[VXC_PROOF_SIZE]);
+[[nodiscard]] int vxc_transcript_sign(struct vxc_handshake_transcript *transcript,
+                                      enum vxc_handshake_role prover, struct vxc_slice secret,
+                                      const struct vxc_message *message, struct vxc_slice *proof,
+                                      uint8_t out[VXC_PROOF_SIZE]);
 /* Adds a received frame and verifies its `proof` field. *which is the secret that matched. If this
  * node has no secret, the proof must be empty. VXC_ESECRET, VXC_ENOMEM. */
-int vxc_transcript_verify(struct vxc_handshake_transcript *transcript,
-                          enum vxc_handshake_role prover,
-                          const struct vxc_slice secrets[VXC_SECRET_COUNT],
-                          const struct vxc_frame *frame, struct vxc_slice proof,
-                          enum vxc_secret_slot *which);
+[[nodiscard]] int vxc_transcript_verify(struct vxc_handshake_transcript *transcript,
+                                        enum vxc_handshake_role prover,
+                                        const struct vxc_slice secrets[VXC_SECRET_COUNT],
+                                        const struct vxc_frame *frame, struct vxc_slice proof,
+                                        enum vxc_secret_slot *which);
 
 #endif

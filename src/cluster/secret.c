@@ -32,7 +32,8 @@ static bool is_group_access_allowed(const char *path, const struct stat *s)
                                       has_group_of_setgid_directory(path, s));
 }
 
-static int check_secret_file_type_and_mode(int fd, const char *path, struct vxc_error *err)
+[[nodiscard]] static int check_secret_file_type_and_mode(int fd, const char *path,
+                                                         struct vxc_error *err)
 {
     struct stat s;
 
@@ -126,8 +127,8 @@ static bool is_same_file(const struct stat *a, const struct stat *b)
 }
 
 /* Replaces the secret with the file's contents. */
-static int replace_secret(struct vxc_secret *secret, const char *path, bool *changed,
-                          struct vxc_error *err)
+[[nodiscard]] static int replace_secret(struct vxc_secret *secret, const char *path, bool *changed,
+                                        struct vxc_error *err)
 {
     struct vxc_buffer bytes = {0};
     int rv = vxc_secret_read(path, &bytes, err);

@@ -12,7 +12,8 @@
  * regular file, blank, outside VXC_PEER_SECRET_SIZE_MIN to VXC_PEER_SECRET_SIZE_MAX bytes, or
  * accessible to other users. Group access is allowed if the file is another user's, is read-only,
  * or has the group of its setgid directory. Also VXC_EIO, VXC_ENOMEM. */
-int vxc_secret_read(const char *path, struct vxc_buffer *secret, struct vxc_error *err);
+[[nodiscard]] int vxc_secret_read(const char *path, struct vxc_buffer *secret,
+                                  struct vxc_error *err);
 /* Strips a UTF-8 byte order mark and surrounding white space. Never empty for a secret from
  * vxc_secret_read(). */
 struct vxc_slice vxc_secret_trim(struct vxc_slice secret);
@@ -35,8 +36,8 @@ struct vxc_secrets {
 /* Rereads the file if it has changed, and sets *changed if the secret is now different or gone.
  * FILE.other may be absent. An unusable file leaves the old secret in place, and its
  * vxc_secret_read() error is returned only once. */
-int vxc_secrets_reload(struct vxc_secrets *secrets, enum vxc_secret_slot which, bool *changed,
-                       struct vxc_error *err);
+[[nodiscard]] int vxc_secrets_reload(struct vxc_secrets *secrets, enum vxc_secret_slot which,
+                                     bool *changed, struct vxc_error *err);
 void vxc_secrets_free(struct vxc_secrets *secrets);
 
 #endif

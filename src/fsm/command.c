@@ -39,7 +39,7 @@ static size_t field_size_max(uint16_t op, int field)
 /* ---- decoding ---- */
 
 /* Does not validate nested lists. Writes *command only on success. */
-static int decode_fields(struct vxc_slice bytes, struct vxc_command *command)
+[[nodiscard]] static int decode_fields(struct vxc_slice bytes, struct vxc_command *command)
 {
     struct vxc_reader reader = vxc_reader(bytes);
     const uint16_t op = vxc_reader_u16(&reader);
@@ -107,7 +107,7 @@ static int decode_fields(struct vxc_slice bytes, struct vxc_command *command)
 }
 
 /* Checks that every item is a command without nested lists or a fence. */
-static int check_nested_command_list(struct vxc_slice list)
+[[nodiscard]] static int check_nested_command_list(struct vxc_slice list)
 {
     struct vxc_slice rest;
     uint32_t count;
@@ -127,7 +127,7 @@ static int check_nested_command_list(struct vxc_slice list)
     return rv == 0 && rest.size != 0 ? VXC_ECORRUPT : rv;
 }
 
-static int check_nested_command_lists(const struct vxc_command *command)
+[[nodiscard]] static int check_nested_command_lists(const struct vxc_command *command)
 {
     int rv = check_nested_command_list(command->value);
 
@@ -171,7 +171,8 @@ static uint8_t *write_bytes(uint8_t *at, struct vxc_slice bytes)
 }
 
 /* Computes the `present` bitmap and the encoded size, or returns VXC_ETOOBIG. */
-static int measure_command(const struct vxc_command *command, uint16_t *present, size_t *size)
+[[nodiscard]] static int measure_command(const struct vxc_command *command, uint16_t *present,
+                                         size_t *size)
 {
     const uint64_t words[] = {command->flags,    command->namespace_id, command->session,
                               command->sequence, command->floor,        (uint64_t)command->a,
@@ -212,8 +213,9 @@ static int measure_command(const struct vxc_command *command, uint16_t *present,
 }
 
 /* Appends `head_size` bytes for the caller to fill, then the command. */
-static int encode_with_headroom(const struct vxc_command *command, struct vxc_buffer *out,
-                                size_t head_size, size_t *command_size)
+[[nodiscard]] static int encode_with_headroom(const struct vxc_command *command,
+                                              struct vxc_buffer *out, size_t head_size,
+                                              size_t *command_size)
 {
     uint16_t present;
     size_t size;

@@ -106,11 +106,11 @@ struct vxc_command {
 /* Appends one encoded command. Returns VXC_ETOOBIG (a field or the command exceeds its limit),
  * VXC_EINVAL (unknown operation or invalid nested list) or VXC_ENOMEM, leaving `out` unchanged.
  * This check guards the log: an accepted command never makes vxc_fsm_apply() fail. */
-int vxc_command_encode(const struct vxc_command *command, struct vxc_buffer *out);
+[[nodiscard]] int vxc_command_encode(const struct vxc_command *command, struct vxc_buffer *out);
 
 /* Slices borrow from `bytes`. Returns VXC_EVERSION for an unknown operation, even a nested one, and
  * VXC_ECORRUPT for any other input that vxc_command_encode() cannot produce. */
-int vxc_command_decode(struct vxc_slice bytes, struct vxc_command *command);
+[[nodiscard]] int vxc_command_decode(struct vxc_slice bytes, struct vxc_command *command);
 
 /* ---- entries ---- */
 
@@ -132,16 +132,16 @@ struct vxc_entry_head {
 };
 
 /* Starts an entry in `out`; vxc_entry_finish() sets its stamp and count. */
-int vxc_entry_begin(struct vxc_buffer *out);
-int vxc_entry_add(struct vxc_buffer *out, const struct vxc_command *command);
+[[nodiscard]] int vxc_entry_begin(struct vxc_buffer *out);
+[[nodiscard]] int vxc_entry_add(struct vxc_buffer *out, const struct vxc_command *command);
 void vxc_entry_finish(struct vxc_buffer *out, uint64_t stamp_ms, uint32_t count);
 void vxc_entry_set_flags(struct vxc_buffer *out, uint8_t flags);
 
 /* Reads the header and leaves `rest` at the first command. */
-int vxc_entry_read_head(struct vxc_slice entry, struct vxc_entry_head *head,
-                        struct vxc_slice *rest);
+[[nodiscard]] int vxc_entry_read_head(struct vxc_slice entry, struct vxc_entry_head *head,
+                                      struct vxc_slice *rest);
 /* Consumes the next encoded command from `rest`. */
-int vxc_entry_next(struct vxc_slice *rest, struct vxc_slice *command_bytes);
+[[nodiscard]] int vxc_entry_next(struct vxc_slice *rest, struct vxc_slice *command_bytes);
 
 /* ---- lists inside results and nested fields: u32 count, then items of u32 length + bytes ---- */
 
@@ -162,9 +162,10 @@ enum vxc_compare : uint8_t {
 };
 
 /* Reads a list's item count and leaves `rest` at the first item. Zero bytes are an empty list. */
-int vxc_list_read_head(struct vxc_slice list, uint32_t *count, struct vxc_slice *rest);
+[[nodiscard]] int vxc_list_read_head(struct vxc_slice list, uint32_t *count,
+                                     struct vxc_slice *rest);
 /* Consumes the next item from `rest`. VXC_ECORRUPT if it is truncated. */
-int vxc_list_next(struct vxc_slice *rest, struct vxc_slice *item);
+[[nodiscard]] int vxc_list_next(struct vxc_slice *rest, struct vxc_slice *item);
 
 /* ---- results ---- */
 
@@ -186,8 +187,8 @@ struct vxc_result {
  *   present u8 | if present: code u16 (negated), number u64, token u64, index u64,
  *   value, next (u32 length + bytes); bit 0 of `present` is `found` itself.
  * `replayed` and `text` are omitted; decoding sets `text` to the code's generic message. */
-int vxc_result_encode(const struct vxc_result *result, struct vxc_buffer *out);
+[[nodiscard]] int vxc_result_encode(const struct vxc_result *result, struct vxc_buffer *out);
 /* Slices borrow from `bytes`. VXC_ECORRUPT unless the encoding is canonical. */
-int vxc_result_decode(struct vxc_slice bytes, struct vxc_result *result);
+[[nodiscard]] int vxc_result_decode(struct vxc_slice bytes, struct vxc_result *result);
 
 #endif

@@ -115,7 +115,7 @@ void vxc_fsm_set_hooks(struct vxc_fsm *fsm, const struct vxc_fsm_hooks *hooks)
 }
 
 /* Returns the first error that the table or a module has reported, or 0. */
-static int check_corruption(const struct vxc_fsm *fsm, struct vxc_error *err)
+[[nodiscard]] static int check_corruption(const struct vxc_fsm *fsm, struct vxc_error *err)
 {
     /* Prefer the table's error: it names the file and position, and modules mistake failed reads
      * for corruption. */
@@ -280,7 +280,8 @@ static void apply_command(struct vxc_fsm *fsm, const struct vxc_command *command
 
 /* Validates all commands first, so that an entry with an unknown operation is not partly
  * applied. */
-static int check_commands(struct vxc_slice rest, uint32_t count, struct vxc_error *err)
+[[nodiscard]] static int check_commands(struct vxc_slice rest, uint32_t count,
+                                        struct vxc_error *err)
 {
     for (uint32_t i = 0; i < count; i++) {
         struct vxc_slice bytes;
@@ -323,8 +324,9 @@ static void begin_entry(struct vxc_fsm *fsm, const struct vxc_entry_head *head)
 }
 
 /* Validates the entry before any of it is applied. */
-static int check_entry(struct vxc_slice entry, bool is_trusted, uint32_t skip,
-                       struct vxc_entry_head *head, struct vxc_slice *rest, struct vxc_error *err)
+[[nodiscard]] static int check_entry(struct vxc_slice entry, bool is_trusted, uint32_t skip,
+                                     struct vxc_entry_head *head, struct vxc_slice *rest,
+                                     struct vxc_error *err)
 {
     int rv = vxc_entry_read_head(entry, head, rest);
 
@@ -366,8 +368,8 @@ static void decode_ahead(struct vxc_fsm *fsm, struct command_lookahead *p, uint3
 }
 
 /* Delivers the current command's result, unless it has paused or found corruption. */
-static int deliver_result(struct vxc_fsm *fsm, const struct vxc_result *result,
-                          struct vxc_error *err)
+[[nodiscard]] static int deliver_result(struct vxc_fsm *fsm, const struct vxc_result *result,
+                                        struct vxc_error *err)
 {
     const struct vxc_entry_progress *entry = &fsm->entry;
     const uint32_t done = fsm->position + 1;
@@ -408,7 +410,7 @@ static bool preload_for_command(struct vxc_fsm *fsm, const struct vxc_command *c
 }
 
 /* Applies the commands of fsm->entry.rest until the entry is finished or must pause. */
-static int apply_remaining_commands(struct vxc_fsm *fsm, struct vxc_error *err)
+[[nodiscard]] static int apply_remaining_commands(struct vxc_fsm *fsm, struct vxc_error *err)
 {
     struct vxc_entry_progress *entry = &fsm->entry;
     VXC_UNINITIALIZED struct command_lookahead pipeline;
@@ -440,7 +442,7 @@ static int apply_remaining_commands(struct vxc_fsm *fsm, struct vxc_error *err)
 
 /* Epilogue of vxc_fsm_apply() and vxc_fsm_resume_entry(). On a pause, copies the remaining
  * commands. */
-static int pause_or_finish_entry(struct vxc_fsm *fsm, int rv, struct vxc_error *err)
+[[nodiscard]] static int pause_or_finish_entry(struct vxc_fsm *fsm, int rv, struct vxc_error *err)
 {
     struct vxc_entry_progress *entry = &fsm->entry;
 

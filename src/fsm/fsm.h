@@ -100,7 +100,8 @@ struct vxc_fsm_hooks {
 };
 
 /* Borrows the table and loads the in-memory state from its rows. VXC_ECORRUPT, VXC_ENOMEM. */
-int vxc_fsm_create(struct vxc_table *table, struct vxc_fsm **fsm, struct vxc_error *err);
+[[nodiscard]] int vxc_fsm_create(struct vxc_table *table, struct vxc_fsm **fsm,
+                                 struct vxc_error *err);
 void vxc_fsm_free(struct vxc_fsm *fsm);
 void vxc_fsm_set_hooks(struct vxc_fsm *fsm, const struct vxc_fsm_hooks *hooks);
 
@@ -108,9 +109,10 @@ void vxc_fsm_set_hooks(struct vxc_fsm *fsm, const struct vxc_fsm_hooks *hooks);
  * `--apply each`) and yield no results. `is_trusted` skips validation, for an entry that this
  * process built with vxc_entry_add(). `after_each`, unless NULL, runs after every command. Returns
  * VXC_ECORRUPT, or VXC_EVERSION (unknown operation; nothing was applied). */
-int vxc_fsm_apply(struct vxc_fsm *fsm, uint64_t index, uint64_t term, struct vxc_slice entry,
-                  bool is_trusted, uint32_t skip, void (*after_each)(void *data, uint32_t done),
-                  void *data, struct vxc_error *err);
+[[nodiscard]] int vxc_fsm_apply(struct vxc_fsm *fsm, uint64_t index, uint64_t term,
+                                struct vxc_slice entry, bool is_trusted, uint32_t skip,
+                                void (*after_each)(void *data, uint32_t done), void *data,
+                                struct vxc_error *err);
 
 /* Makes an entry pause after about `work` units (vxc_table_work_units_done) per call; 0, the
  * default, disables pauses. */
@@ -124,7 +126,7 @@ uint64_t vxc_fsm_session_cleanup_bytes(const struct vxc_fsm *fsm);
  * queries must check vxc_fsm_can_read(). */
 bool vxc_fsm_is_paused(const struct vxc_fsm *fsm);
 /* Resumes the paused entry. Errors as for vxc_fsm_apply(). */
-int vxc_fsm_resume_entry(struct vxc_fsm *fsm, struct vxc_error *err);
+[[nodiscard]] int vxc_fsm_resume_entry(struct vxc_fsm *fsm, struct vxc_error *err);
 /* Whether a client's read may run now. While an entry is paused, only `data` (maps, sets,
  * multimaps, counters) is readable, and only if the entry is in its first command, so that none
  * of it is acknowledged yet, and that command changes no data. */
@@ -185,7 +187,8 @@ struct vxc_session_view {
     uint64_t withdrawn_index; /* index of the last withdrawal of its registrations; 0 = none */
 };
 /* Returns 0 or VXC_ESESSION. */
-int vxc_fsm_session(struct vxc_fsm *fsm, uint64_t session, struct vxc_session_view *view);
+[[nodiscard]] int vxc_fsm_session(struct vxc_fsm *fsm, uint64_t session,
+                                  struct vxc_session_view *view);
 /* Calls `each` for every live session, by id. */
 void vxc_fsm_each_session(struct vxc_fsm *fsm,
                           void (*each)(void *data, const struct vxc_session_view *), void *data);
@@ -211,7 +214,7 @@ struct vxc_member_view {
     struct vxc_slice address; /* "host:port"; borrowed until the next apply */
 };
 /* Returns 0 or VXC_ENOTFOUND. */
-int vxc_fsm_member(struct vxc_fsm *fsm, uint64_t id, struct vxc_member_view *view);
+[[nodiscard]] int vxc_fsm_member(struct vxc_fsm *fsm, uint64_t id, struct vxc_member_view *view);
 /* Calls `each` for every member, by id. */
 void vxc_fsm_each_member(struct vxc_fsm *fsm,
                          void (*each)(void *data, const struct vxc_member_view *), void *data);
@@ -263,9 +266,10 @@ struct vxc_row_resolver {
     int (*object)(void *data, enum vxc_database db, uint64_t object_id, struct vxc_slice *body);
     struct vxc_buffer *address; /* collects the rows of an address; not empty until its last row */
 };
-int vxc_row_describe(enum vxc_database db, struct vxc_slice key, struct vxc_slice body,
-                     const struct vxc_row_resolver *resolve, struct vxc_buffer *out);
+[[nodiscard]] int vxc_row_describe(enum vxc_database db, struct vxc_slice key,
+                                   struct vxc_slice body, const struct vxc_row_resolver *resolve,
+                                   struct vxc_buffer *out);
 /* Appends a command as one line of JSON, for `dump --log`. */
-int vxc_command_describe(const struct vxc_command *command, struct vxc_buffer *out);
+[[nodiscard]] int vxc_command_describe(const struct vxc_command *command, struct vxc_buffer *out);
 
 #endif

@@ -234,7 +234,7 @@ struct vxc_session_watches {
 };
 
 /* Loads fsm->sessions from its rows. */
-int vxc_sessions_create(struct vxc_fsm *fsm, struct vxc_error *err);
+[[nodiscard]] int vxc_sessions_create(struct vxc_fsm *fsm, struct vxc_error *err);
 void vxc_sessions_free(struct vxc_fsm *fsm);
 void vxc_sessions_flush(struct vxc_fsm *fsm); /* writes dirty lease and reply rows */
 
@@ -270,8 +270,8 @@ void vxc_session_set_last_event_index(struct vxc_fsm *fsm, struct vxc_session *s
  *   VXC_ECONFLICT   an ordered write was overtaken
  *   VXC_ESESSION    no such session
  */
-int vxc_session_check_sequence(struct vxc_fsm *fsm, const struct vxc_command *command,
-                               struct vxc_result *result);
+[[nodiscard]] int vxc_session_check_sequence(struct vxc_fsm *fsm, const struct vxc_command *command,
+                                             struct vxc_result *result);
 void vxc_session_cache_reply(struct vxc_fsm *fsm, const struct vxc_command *command,
                              const struct vxc_result *result);
 /* Replaces the cached reply of an acquire with its outcome (grant, timeout or cancel). */
@@ -343,7 +343,7 @@ void vxc_session_query(struct vxc_fsm *fsm, const struct vxc_command *query,
 /* ---- application nodes (node_registry.c), listed in memory per namespace ---- */
 
 /* Called by vxc_sessions_create(). */
-int vxc_node_registry_create(struct vxc_fsm *fsm, struct vxc_error *err);
+[[nodiscard]] int vxc_node_registry_create(struct vxc_fsm *fsm, struct vxc_error *err);
 void vxc_node_registry_free(struct vxc_fsm *fsm);
 bool vxc_node_registry_is_empty(const struct vxc_fsm *fsm, uint64_t namespace_id);
 /* Removes the epoch of a namespace that has no nodes. */
@@ -351,7 +351,7 @@ void vxc_node_registry_drop(struct vxc_fsm *fsm, uint64_t namespace_id);
 
 /* ---- registrations (address.c, old_formats/upgrade.c) ---- */
 
-int vxc_address_edit_create(struct vxc_fsm *fsm);
+[[nodiscard]] int vxc_address_edit_create(struct vxc_fsm *fsm);
 void vxc_address_edit_free(struct vxc_fsm *fsm);
 /* UPGRADE: a = target format. Sets `found` if it migrated the state. */
 void vxc_upgrade_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
@@ -359,7 +359,7 @@ void vxc_upgrade_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
 
 /* ---- members, sites, topology, state syncs and users ---- */
 
-int vxc_cluster_members_create(struct vxc_fsm *fsm, struct vxc_error *err);
+[[nodiscard]] int vxc_cluster_members_create(struct vxc_fsm *fsm, struct vxc_error *err);
 void vxc_cluster_members_free(struct vxc_fsm *fsm);
 /* Applies MEMBER_SET or MEMBER_FORGET. */
 void vxc_cluster_member_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
@@ -367,7 +367,7 @@ void vxc_cluster_member_apply(struct vxc_fsm *fsm, const struct vxc_command *com
 /* Removes all members, when the state is restored as a new cluster. */
 void vxc_cluster_members_drop(struct vxc_fsm *fsm);
 
-int vxc_sites_create(struct vxc_fsm *fsm, struct vxc_error *err);
+[[nodiscard]] int vxc_sites_create(struct vxc_fsm *fsm, struct vxc_error *err);
 void vxc_sites_free(struct vxc_fsm *fsm);
 void vxc_site_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
                     struct vxc_result *result);
@@ -375,7 +375,7 @@ void vxc_sites_forget_member(struct vxc_fsm *fsm, uint64_t member_id);
 /* Removes all sites and failovers, whose member ids a restored cluster may use again. */
 void vxc_sites_drop(struct vxc_fsm *fsm);
 
-int vxc_intended_topology_create(struct vxc_fsm *fsm, struct vxc_error *err);
+[[nodiscard]] int vxc_intended_topology_create(struct vxc_fsm *fsm, struct vxc_error *err);
 void vxc_intended_topology_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
                                  struct vxc_result *result);
 void vxc_intended_topology_on_failover(struct vxc_fsm *fsm);
@@ -384,12 +384,12 @@ void vxc_intended_topology_on_failover(struct vxc_fsm *fsm);
 void vxc_intended_topology_on_restore(struct vxc_fsm *fsm, const uint64_t *voters,
                                       size_t voter_count);
 
-int vxc_state_syncs_create(struct vxc_fsm *fsm, struct vxc_error *err);
+[[nodiscard]] int vxc_state_syncs_create(struct vxc_fsm *fsm, struct vxc_error *err);
 void vxc_state_syncs_free(struct vxc_fsm *fsm);
 void vxc_state_sync_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
                           struct vxc_result *result);
 
-int vxc_users_create(struct vxc_fsm *fsm, struct vxc_error *err);
+[[nodiscard]] int vxc_users_create(struct vxc_fsm *fsm, struct vxc_error *err);
 void vxc_users_free(struct vxc_fsm *fsm);
 
 /* ---- deadlines (deadline.c) ---- */
@@ -420,7 +420,7 @@ void vxc_lock_release_marked_holder(struct vxc_fsm *fsm, struct vxc_slice row_ke
 
 /* ---- watches and events (events/) ---- */
 
-int vxc_watches_create(struct vxc_fsm *fsm, struct vxc_error *err);
+[[nodiscard]] int vxc_watches_create(struct vxc_fsm *fsm, struct vxc_error *err);
 void vxc_watches_free(struct vxc_fsm *fsm);
 void vxc_watches_flush(struct vxc_fsm *fsm); /* writes the event rows */
 

@@ -32,7 +32,8 @@ static void row_key_of(uint64_t order, struct vxc_row_key *key)
 /* ---- creation and teardown ---- */
 
 /* Rows must have consecutive order numbers. */
-static int load_row(struct vxc_state_syncs *syncs, struct vxc_slice key, struct vxc_slice body)
+[[nodiscard]] static int load_row(struct vxc_state_syncs *syncs, struct vxc_slice key,
+                                  struct vxc_slice body)
 {
     uint64_t order;
 

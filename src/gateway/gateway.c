@@ -331,7 +331,7 @@ static void on_peer_frame(struct vxc_caller *caller, const struct vxc_frame *fra
 }
 
 /* Returns 0 if this node can execute the caller's write, otherwise the error code. */
-static int check_may_write(struct vxc_caller *caller, uint16_t kind)
+[[nodiscard]] static int check_may_write(struct vxc_caller *caller, uint16_t kind)
 {
     int rv = vxc_gateway_check_primary(caller->gateway);
 

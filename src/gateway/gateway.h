@@ -94,7 +94,8 @@ struct vxc_gateway_options {
     const char *(*site_of)(void *data, uint64_t node_id);
 };
 
-int vxc_gateway_create(const struct vxc_gateway_options *options, struct vxc_gateway **gateway);
+[[nodiscard]] int vxc_gateway_create(const struct vxc_gateway_options *options,
+                                     struct vxc_gateway **gateway);
 void vxc_gateway_free(struct vxc_gateway *gateway);
 /* Sets the replica and the state. The replica is created after the gateway, whose hooks it calls.
  * Both are replaced when a snapshot is installed; meanwhile they are NULL and requests are

@@ -395,7 +395,8 @@ struct vxc_pending_request *vxc_pending_add(struct vxc_caller *caller,
 struct vxc_pending_request *vxc_pending_add_with_payload(struct vxc_caller *caller,
                                                          const struct vxc_frame *frame,
                                                          uint16_t kind);
-int vxc_pending_save_payload(struct vxc_pending_request *request, struct vxc_slice bytes);
+[[nodiscard]] int vxc_pending_save_payload(struct vxc_pending_request *request,
+                                           struct vxc_slice bytes);
 /* Marks the request as refused; vxc_caller_drain() sends the error in order. `text` is static. */
 void vxc_pending_refuse(struct vxc_pending_request *request, int code, const char *text);
 /* Queues a refused request for a frame, and drains the FIFO. */
@@ -467,14 +468,14 @@ uint64_t vxc_gateway_now_ms(const struct vxc_gateway *gateway);
 /* Logs the counts of rate-limited events after a quiet period. */
 void vxc_gateway_log_suppressed(struct vxc_gateway *gateway, uint64_t now_ms);
 /* Returns 0 if this node accepts writes, otherwise VXC_EBUSY or VXC_ENOTPRIMARY. */
-int vxc_gateway_check_primary(const struct vxc_gateway *gateway);
+[[nodiscard]] int vxc_gateway_check_primary(const struct vxc_gateway *gateway);
 /* Returns 0 while there is no state. */
 uint64_t vxc_gateway_applied_index(const struct vxc_gateway *gateway);
 /* `name` is valid until the next state query. Returns false for an unknown id. */
 bool vxc_gateway_namespace_name(const struct vxc_gateway *gateway, uint64_t id,
                                 struct vxc_slice *name);
 /* 0 if this caller's node_start may be proposed now; otherwise a code and its static text. */
-int vxc_node_start_admit(struct vxc_caller *caller, const char **text);
+[[nodiscard]] int vxc_node_start_admit(struct vxc_caller *caller, const char **text);
 /* Returns the caller's namespace id, and looks it up again if it is VXC_NAMESPACE_NONE. */
 uint64_t vxc_caller_namespace(struct vxc_caller *caller);
 /* Returns the connection's session, or 0. A legacy node's implicit session does not count: it has
@@ -571,8 +572,8 @@ bool vxc_guest_admit(struct vxc_caller *caller, const struct vxc_frame *frame);
 /* ---- namespace.c ---- */
 
 /* 0 if this request may propose the removal; otherwise a code and its static text. */
-int vxc_namespace_admit_removal(const struct vxc_pending_request *request, struct vxc_slice name,
-                                const char **text);
+[[nodiscard]] int vxc_namespace_admit_removal(const struct vxc_pending_request *request,
+                                              struct vxc_slice name, const char **text);
 /* Closes the connections whose namespace has been removed, once their replies are sent. */
 void vxc_namespaces_close_removed(struct vxc_gateway *gateway);
 
@@ -597,11 +598,12 @@ bool vxc_read_dispatch(struct vxc_caller *caller, const struct vxc_frame *frame,
  * later. */
 void vxc_read_prefetch(const struct vxc_caller *caller, uint16_t kind, struct vxc_slice payload);
 /* Returns 0 if the read at the front may be answered, otherwise its error code. */
-int vxc_read_refusal_code(const struct vxc_pending_request *request);
+[[nodiscard]] int vxc_read_refusal_code(const struct vxc_pending_request *request);
 void vxc_read_answer(struct vxc_pending_request *request);
 /* Requests a ReadIndex round. A read that arrived earlier may be answered once *round is confirmed.
  * See vxc_replica_read() for `spacing_ms` and the errors. */
-int vxc_read_round_request(struct vxc_gateway *gateway, uint32_t spacing_ms, uint64_t *round);
+[[nodiscard]] int vxc_read_round_request(struct vxc_gateway *gateway, uint32_t spacing_ms,
+                                         uint64_t *round);
 /* Decides whether the read round for a session's frame may be delayed. `idle_ms` is the time since
  * its previous frame. */
 void vxc_read_round_update_spacing(struct vxc_caller *caller, const struct vxc_frame *frame,
@@ -628,14 +630,14 @@ void vxc_reply_buffered(struct vxc_caller *caller, struct vxc_slice frames);
 void vxc_reply_error(struct vxc_caller *caller, uint16_t kind, uint32_t request_id, int code,
                      const char *text);
 /* Reads a list from the state machine as pairs. VXC_EPROTO if malformed. */
-int vxc_state_read_pairs(struct vxc_slice encoded, struct vxc_list *pairs);
+[[nodiscard]] int vxc_state_read_pairs(struct vxc_slice encoded, struct vxc_list *pairs);
 /* Encodes one address's registrations into `out` as pairs of node id and registration_info. */
-int vxc_reply_encode_registrations(struct vxc_slice view, struct vxc_buffer *out,
-                                   struct vxc_list *pairs);
+[[nodiscard]] int vxc_reply_encode_registrations(struct vxc_slice view, struct vxc_buffer *out,
+                                                 struct vxc_list *pairs);
 /* Builds a members_reply. In state format 1, the join's result supplies `list`; otherwise it is
  * built, and valid until the next event delivery. */
-int vxc_reply_build_members(struct vxc_gateway *g, const struct vxc_join_reply *join,
-                            struct vxc_slice list, struct vxc_message *m);
+[[nodiscard]] int vxc_reply_build_members(struct vxc_gateway *g, const struct vxc_join_reply *join,
+                                          struct vxc_slice list, struct vxc_message *m);
 /* Sends the reply that message.def specifies. */
 void vxc_reply_result(struct vxc_caller *caller, const struct vxc_pending_request *request,
                       const struct vxc_result *result);
@@ -644,12 +646,13 @@ void vxc_reply_result(struct vxc_caller *caller, const struct vxc_pending_reques
 bool vxc_reply_to_special_read(struct vxc_caller *caller, uint32_t request_id,
                                const struct vxc_message *message);
 /* Appends a record as a list item: u32 length, then payload. */
-int vxc_record_append_as_item(struct vxc_message *record, struct vxc_buffer *out);
+[[nodiscard]] int vxc_record_append_as_item(struct vxc_message *record, struct vxc_buffer *out);
 
 /* ---- events/event_frame.c ---- */
 
-int vxc_event_frame_encode(struct vxc_gateway *gateway, const struct vxc_event_delivery *delivery,
-                           struct vxc_buffer *out);
+[[nodiscard]] int vxc_event_frame_encode(struct vxc_gateway *gateway,
+                                         const struct vxc_event_delivery *delivery,
+                                         struct vxc_buffer *out);
 /* Free the cache of event frames: _free always, _trim only if it is too large for an idle node. */
 void vxc_event_frame_cache_free(struct vxc_gateway *gateway);
 void vxc_event_frame_cache_trim(struct vxc_gateway *gateway);
@@ -697,16 +700,19 @@ uint64_t vxc_backlog_turn(struct vxc_gateway *gateway);
 
 /* Fills *command from a request, encoding nested lists into `scratch`. Fails with VXC_EKIND for
  * other messages, or with VXC_EINVAL or VXC_ETOOBIG and *text. */
-int vxc_route_to_command(const struct vxc_message *message, struct vxc_buffer *scratch,
-                         struct vxc_command *command, const char **text);
+[[nodiscard]] int vxc_route_to_command(const struct vxc_message *message,
+                                       struct vxc_buffer *scratch, struct vxc_command *command,
+                                       const char **text);
 /* True if `command`, made from this request, can create a map, set or multimap implicitly. */
 bool vxc_route_may_create_object(const struct vxc_message *message,
                                  const struct vxc_command *command);
 /* Encodes the kinds of a transaction's operations, which its reply needs later. */
-int vxc_route_transaction_kinds(const struct vxc_message *message, struct vxc_buffer *kinds);
-int vxc_reply_build_transaction(const struct vxc_pending_request *request,
-                                const struct vxc_result *result, struct vxc_buffer *scratch,
-                                struct vxc_message *message);
+[[nodiscard]] int vxc_route_transaction_kinds(const struct vxc_message *message,
+                                              struct vxc_buffer *kinds);
+[[nodiscard]] int vxc_reply_build_transaction(const struct vxc_pending_request *request,
+                                              const struct vxc_result *result,
+                                              struct vxc_buffer *scratch,
+                                              struct vxc_message *message);
 
 /* ---- legacy.c: kinds 1-74 ---- */
 
@@ -748,11 +754,12 @@ void vxc_site_update_epoch(struct vxc_gateway *gateway);
 /* Refuses the request and closes a connection from another epoch: its client must learn the new
  * one, and data that it has read may be lost. */
 void vxc_site_refuse_old_epoch(struct vxc_caller *caller, const struct vxc_frame *frame);
-int vxc_site_switchover(struct vxc_pending_request *request, struct vxc_slice name,
-                        struct vxc_switchover_step *step, struct vxc_error *err);
+[[nodiscard]] int vxc_site_switchover(struct vxc_pending_request *request, struct vxc_slice name,
+                                      struct vxc_switchover_step *step, struct vxc_error *err);
 /* On success, the request is held until vxc_gateway_on_failover(). */
-int vxc_site_failover(struct vxc_pending_request *request,
-                      const struct vxc_msg_site_failover *message, struct vxc_error *err);
+[[nodiscard]] int vxc_site_failover(struct vxc_pending_request *request,
+                                    const struct vxc_msg_site_failover *message,
+                                    struct vxc_error *err);
 
 /* ---- topology.c ---- */
 
@@ -782,8 +789,9 @@ struct vxc_slice vxc_membership_address(const struct vxc_gateway *gateway, uint6
 
 /* Converts the operations into one command, encoded in the gateway's scratch buffer. Returns 0, or
  * a code with *text. */
-int vxc_state_sync_to_command(struct vxc_gateway *gateway, const struct vxc_msg_state_sync *sync,
-                              struct vxc_command *command, const char **text);
+[[nodiscard]] int vxc_state_sync_to_command(struct vxc_gateway *gateway,
+                                            const struct vxc_msg_state_sync *sync,
+                                            struct vxc_command *command, const char **text);
 
 /* ---- renewal.c ---- */
 

@@ -269,7 +269,7 @@ void vxc_conn_set_tcp_options(struct vxc_conn *conn)
 }
 
 /* Calls on_open, and closes the connection if the owner refuses it. */
-static int offer_to_owner(struct vxc_conn *conn)
+[[nodiscard]] static int offer_to_owner(struct vxc_conn *conn)
 {
     conn->user = conn->hooks->on_open(conn->hooks->data, conn);
     if (conn->user == NULL) {

@@ -151,7 +151,7 @@ struct vxc_listener {
 };
 
 /* Accepts a connection. Returns 0 or a libuv error; after UV_ENOMEM, it is still waiting. */
-int vxc_conn_accept(struct vxc_listener *listener);
+[[nodiscard]] int vxc_conn_accept(struct vxc_listener *listener);
 /* Adds a connection without socket or user pointer to the listener. Returns NULL without memory. */
 struct vxc_conn *vxc_conn_add(struct vxc_listener *listener);
 /* Sets the TCP options of a connected socket. */
@@ -164,8 +164,8 @@ void vxc_conn_free(struct vxc_conn *conn);
 /* The handle's close callback: notifies the owner and frees the connection. */
 void vxc_conn_on_closed(uv_handle_t *handle);
 /* Opens a connection to an in-process peer. VXC_ENOMEM, VXC_ELIMIT, VXC_ECLOSED. */
-int vxc_conn_start_local(struct vxc_listener *listener, const struct vxc_conn_peer *peer,
-                         struct vxc_conn **conn);
+[[nodiscard]] int vxc_conn_start_local(struct vxc_listener *listener,
+                                       const struct vxc_conn_peer *peer, struct vxc_conn **conn);
 /* ---- dial.c ---- */
 /* Cancels the attempt. Returns true if the connection's handle is already closing. */
 bool vxc_dial_stop(struct vxc_conn *conn);
@@ -191,8 +191,8 @@ void vxc_conn_flush(struct vxc_conn *conn);
 /* ---- conn_slices.c ---- */
 /* The next bytes for the socket: *head, which the caller empties, and then *body, which is valid
  * until the next call. Both are empty if there are none. */
-int vxc_conn_next_output_slice(struct vxc_conn *conn, struct vxc_buffer **head,
-                               struct vxc_slice *body);
+[[nodiscard]] int vxc_conn_next_output_slice(struct vxc_conn *conn, struct vxc_buffer **head,
+                                             struct vxc_slice *body);
 
 /* ---- conn_read.c ---- */
 /* Gets space for the next plaintext input, in the shared buffer or in `pending`. Empty without

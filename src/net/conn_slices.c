@@ -54,7 +54,7 @@ static size_t whole_frames_size(struct vxc_slice rest)
     return size;
 }
 
-static int next_slice_body(struct vxc_conn_sliced_output *s, struct vxc_slice *body)
+[[nodiscard]] static int next_slice_body(struct vxc_conn_sliced_output *s, struct vxc_slice *body)
 {
     *body = vxc_slice(s->frames.data + s->taken, s->frames.size - s->taken);
     if (s->frame_left == 0 && vxc_frame_size(body->data) > VXC_CONN_SLICE_BYTES) {

@@ -87,7 +87,7 @@ uint64_t vxc_conn_acknowledged_bytes(const struct vxc_conn *conn)
 }
 
 /* Reads TCP_INFO. Returns the connection's descriptor, or -1 on failure. */
-static int read_tcp_info(const struct vxc_conn *conn, struct tcp_info *info)
+[[nodiscard]] static int read_tcp_info(const struct vxc_conn *conn, struct tcp_info *info)
 {
     socklen_t size = sizeof *info;
     uv_os_fd_t fd;

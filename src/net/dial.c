@@ -49,7 +49,7 @@ static void free_resolution(uv_handle_t *handle)
     vxc_free((char *)handle - offsetof(struct dns_lookup, poll));
 }
 
-static int finish_resolution(struct vxc_dial *dial, struct vxc_error *err)
+[[nodiscard]] static int finish_resolution(struct vxc_dial *dial, struct vxc_error *err)
 {
     struct dns_lookup *resolution = dial->resolution;
     int rv;
@@ -143,7 +143,7 @@ static uint32_t connect_timeout_ms(const struct vxc_dial *dial)
 }
 
 /* Creates the socket without libuv, so that the timeout can be set before the first packet. */
-static int make_socket(struct vxc_conn *conn, int family)
+[[nodiscard]] static int make_socket(struct vxc_conn *conn, int family)
 {
     int fd = vxc_fork_safe_socket(family);
     int rv;
@@ -229,7 +229,8 @@ static void on_lookup_ready(uv_poll_t *poll, int status, int events)
 }
 
 /* Starts the lookup, and connects immediately if its result is already known. */
-static int resolve_host(struct vxc_conn *conn, const char *host, struct vxc_error *err)
+[[nodiscard]] static int resolve_host(struct vxc_conn *conn, const char *host,
+                                      struct vxc_error *err)
 {
     struct dns_lookup *resolution = vxc_calloc(1, sizeof *resolution);
     int rv;

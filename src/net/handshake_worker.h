@@ -61,8 +61,10 @@ struct vxc_handshake_worker_hooks {
 };
 
 /* Starts the thread. VXC_ENOMEM, VXC_EIO. */
-int vxc_handshake_worker_start(uv_loop_t *loop, const struct vxc_handshake_worker_hooks *hooks,
-                               struct vxc_handshake_worker **worker, struct vxc_error *err);
+[[nodiscard]] int vxc_handshake_worker_start(uv_loop_t *loop,
+                                             const struct vxc_handshake_worker_hooks *hooks,
+                                             struct vxc_handshake_worker **worker,
+                                             struct vxc_error *err);
 void vxc_handshake_worker_stop(struct vxc_handshake_worker *worker);
 void vxc_handshake_worker_free(struct vxc_handshake_worker *worker); /* accepts NULL */
 

@@ -97,7 +97,8 @@ static void on_sweep(uv_timer_t *timer)
 }
 
 /* VXC_EADDRESS if the host is not numeric. */
-static int parse_address(const char *host, uint16_t port, struct sockaddr_storage *address)
+[[nodiscard]] static int parse_address(const char *host, uint16_t port,
+                                       struct sockaddr_storage *address)
 {
     memset(address, 0, sizeof *address);
     if (uv_ip4_addr(host, port, (struct sockaddr_in *)address) == 0) {
@@ -107,7 +108,7 @@ static int parse_address(const char *host, uint16_t port, struct sockaddr_storag
 }
 
 /* Returns 0 or a libuv error. */
-static int open_socket(struct vxc_listener *l, int family)
+[[nodiscard]] static int open_socket(struct vxc_listener *l, int family)
 {
     const int fd = vxc_fork_safe_socket(family);
     const int rv = fd < 0 ? uv_translate_sys_error(errno) : uv_tcp_open(&l->tcp, fd);
@@ -119,8 +120,9 @@ static int open_socket(struct vxc_listener *l, int family)
     return rv;
 }
 
-static int bind_and_listen(struct vxc_listener *l, const struct vxc_listener_options *options,
-                           struct vxc_error *err)
+[[nodiscard]] static int bind_and_listen(struct vxc_listener *l,
+                                         const struct vxc_listener_options *options,
+                                         struct vxc_error *err)
 {
     struct sockaddr_storage address;
     int size = (int)sizeof address;

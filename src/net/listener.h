@@ -30,8 +30,9 @@ struct vxc_listener_options {
 };
 
 /* Binds and listens. VXC_EADDRINUSE, VXC_EADDRESS, VXC_EIO. */
-int vxc_listener_open(struct vxc_loop *loop, const struct vxc_listener_options *options,
-                      struct vxc_listener **listener, struct vxc_error *err);
+[[nodiscard]] int vxc_listener_open(struct vxc_loop *loop,
+                                    const struct vxc_listener_options *options,
+                                    struct vxc_listener **listener, struct vxc_error *err);
 
 struct vxc_listener_tls {
     const struct vxc_tls_context *server; /* for incoming connections */
@@ -41,8 +42,9 @@ struct vxc_listener_tls {
 
 /* Enables TLS for new connections. Both contexts are borrowed until the next call or the listener's
  * close. VXC_ENOMEM, VXC_EIO: the handshake thread cannot be started. */
-int vxc_listener_enable_tls(struct vxc_listener *listener, const struct vxc_listener_tls *tls,
-                            struct vxc_error *err);
+[[nodiscard]] int vxc_listener_enable_tls(struct vxc_listener *listener,
+                                          const struct vxc_listener_tls *tls,
+                                          struct vxc_error *err);
 
 /* The number of open incoming plaintext connections of a TLS listener. *last is the address of the
  * latest one, or "". */
@@ -60,8 +62,8 @@ uint64_t vxc_listener_buffered_bytes(const struct vxc_listener *listener);
 
 /* Opens a connection to an in-process peer. on_can_feed may be called before this returns.
  * VXC_ELIMIT: connections_max is reached. VXC_ECLOSED: the listener is stopped. VXC_ENOMEM. */
-int vxc_listener_attach(struct vxc_listener *listener, const struct vxc_conn_peer *peer,
-                        struct vxc_conn **conn);
+[[nodiscard]] int vxc_listener_attach(struct vxc_listener *listener,
+                                      const struct vxc_conn_peer *peer, struct vxc_conn **conn);
 
 /* Connects to an address or a name; names are resolved on another thread. The caller owns the
  * connection. on_open runs once it is established, and returns the user pointer. on_close runs
@@ -73,9 +75,9 @@ int vxc_listener_attach(struct vxc_listener *listener, const struct vxc_conn_pee
  * against connections_max. VXC_EINVAL: invalid address. VXC_ECLOSED: the listener is closed.
  * VXC_ENOMEM, VXC_EIO.
  */
-int vxc_listener_dial(struct vxc_listener *listener, const char *address, uint32_t ack_timeout_ms,
-                      const struct vxc_conn_hooks *hooks, struct vxc_conn **conn,
-                      struct vxc_error *err);
+[[nodiscard]] int vxc_listener_dial(struct vxc_listener *listener, const char *address,
+                                    uint32_t ack_timeout_ms, const struct vxc_conn_hooks *hooks,
+                                    struct vxc_conn **conn, struct vxc_error *err);
 
 /* Closes timed-out connections and frees unused buffers. A timer calls it once a second. */
 void vxc_listener_sweep(struct vxc_listener *listener);

@@ -190,7 +190,7 @@ static struct event_source *create_source(struct vxc_loop *loop, void (*cb)(void
 }
 
 /* Links a source whose handle is live, or frees it after a failed init. */
-static int link_source(struct vxc_loop *loop, struct event_source *s, int rv)
+[[nodiscard]] static int link_source(struct vxc_loop *loop, struct event_source *s, int rv)
 {
     if (rv != 0) {
         vxc_free(s);

@@ -15,7 +15,7 @@
 
 struct vxc_loop;
 
-int vxc_loop_create(struct vxc_loop **loop, struct vxc_error *err);
+[[nodiscard]] int vxc_loop_create(struct vxc_loop **loop, struct vxc_error *err);
 void vxc_loop_free(struct vxc_loop *loop); /* close everything on it first; accepts NULL */
 
 /* Returns the longest delay in ms until the next turn; 0 = immediately, UINT64_MAX = only on
@@ -24,13 +24,16 @@ typedef uint64_t (*vxc_loop_turn_cb)(void *data);
 void vxc_loop_on_turn(struct vxc_loop *loop, vxc_loop_turn_cb cb, void *data);
 
 /* Calls back whenever the descriptor is readable. The caller still owns the descriptor. */
-int vxc_loop_watch(struct vxc_loop *loop, int descriptor, void (*cb)(void *data), void *data);
+[[nodiscard]] int vxc_loop_watch(struct vxc_loop *loop, int descriptor, void (*cb)(void *data),
+                                 void *data);
 /* Stops watching the descriptor, if it is watched. It may be closed immediately. */
 void vxc_loop_unwatch(struct vxc_loop *loop, int descriptor);
 /* Calls back on the signal instead of its default action. */
-int vxc_loop_signal(struct vxc_loop *loop, int signal_number, void (*cb)(void *data), void *data);
+[[nodiscard]] int vxc_loop_signal(struct vxc_loop *loop, int signal_number, void (*cb)(void *data),
+                                  void *data);
 /* Calls back every interval_ms. */
-int vxc_loop_every(struct vxc_loop *loop, uint64_t interval_ms, void (*cb)(void *data), void *data);
+[[nodiscard]] int vxc_loop_every(struct vxc_loop *loop, uint64_t interval_ms,
+                                 void (*cb)(void *data), void *data);
 
 /* Runs until vxc_loop_stop(), which may be called from any callback. */
 void vxc_loop_run(struct vxc_loop *loop);

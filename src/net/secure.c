@@ -29,8 +29,8 @@ static bool buffer_input(struct vxc_conn *conn, struct vxc_slice bytes)
 /* ---- plaintext on a TLS port ---- */
 
 /* Appends the error in the protocol of the request, legacy or current. */
-static int append_error_reply(struct vxc_conn *conn, const struct vxc_frame *frame,
-                              const char *text)
+[[nodiscard]] static int append_error_reply(struct vxc_conn *conn, const struct vxc_frame *frame,
+                                            const char *text)
 {
     struct vxc_message m = {.kind = VXC_KIND_ERROR_REPLY};
     struct vxc_buffer *out = vxc_conn_out(conn);
@@ -397,7 +397,7 @@ static void on_worker_closed(void *data)
     vxc_listener_free_if_closed(l);
 }
 
-static int start_handshake_worker(struct vxc_listener *l, struct vxc_error *err)
+[[nodiscard]] static int start_handshake_worker(struct vxc_listener *l, struct vxc_error *err)
 {
     const struct vxc_handshake_worker_hooks hooks = {.data = l,
                                                      .on_begin = on_handshake_step_begin,

@@ -365,7 +365,7 @@ static void read_founders(void *data, struct vxc_configuration *founders)
     }
 }
 
-static int create_cluster(struct vxc_node *n, struct vxc_error *err)
+[[nodiscard]] static int create_cluster(struct vxc_node *n, struct vxc_error *err)
 {
     struct vxc_cluster_address_list saved = {0};
     char addresses[VXC_MEMBER_ADDRESSES_TEXT_MAX];

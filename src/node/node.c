@@ -18,8 +18,8 @@ static void free_unstarted_node(struct vxc_node *n)
     vxc_free(n);
 }
 
-static int init_unstarted_node(struct vxc_node *n, const struct vxc_config *config,
-                               struct vxc_error *err)
+[[nodiscard]] static int init_unstarted_node(struct vxc_node *n, const struct vxc_config *config,
+                                             struct vxc_error *err)
 {
     int rv = vxc_config_check(config, &n->founding.spec, err);
 

@@ -185,26 +185,26 @@ static inline bool vxc_node_has_replica(const struct vxc_node *node)
 const uint8_t *vxc_node_cluster_id(const struct vxc_node *node);
 /* Stores the state's cluster id, if it has one yet, in the vote file. VXC_EFOREIGN: the vote file
  * or --cluster-id names another cluster. */
-int vxc_node_bind_vote_to_cluster_id(struct vxc_node *node, struct vxc_error *err);
+[[nodiscard]] int vxc_node_bind_vote_to_cluster_id(struct vxc_node *node, struct vxc_error *err);
 
 /* Whether clients and peers must authenticate. */
 bool vxc_node_refuses_anonymous(const struct vxc_node *node);
 /* The address of a member; "" = unknown. */
 const char *vxc_node_address_of(void *node, uint64_t node_id);
-int vxc_node_create_gateway(struct vxc_node *node, struct vxc_error *err);
+[[nodiscard]] int vxc_node_create_gateway(struct vxc_node *node, struct vxc_error *err);
 
 /* Starts a replica on the open storage, and passes it to the gateway. */
-int vxc_node_start_replica(struct vxc_node *node, struct vxc_error *err);
+[[nodiscard]] int vxc_node_start_replica(struct vxc_node *node, struct vxc_error *err);
 /* Passes the replica to the cluster, the snapshot sender and the snapshot jobs. */
 void vxc_node_attach_replica(struct vxc_node *node);
 /* Stops the replica. The caller must then detach it from the gateway. */
 void vxc_node_stop_replica(struct vxc_node *node);
 
 /* Opens node->listener and finds the node's addresses. */
-int vxc_node_listen(struct vxc_node *node, const struct vxc_conn_hooks *hooks,
-                    struct vxc_error *err);
+[[nodiscard]] int vxc_node_listen(struct vxc_node *node, const struct vxc_conn_hooks *hooks,
+                                  struct vxc_error *err);
 /* Opens the gateway's listener, and creates the cluster and its discovery. */
-int vxc_node_open_network(struct vxc_node *node, struct vxc_error *err);
+[[nodiscard]] int vxc_node_open_network(struct vxc_node *node, struct vxc_error *err);
 
 /* ---- address.c ---- */
 
@@ -216,12 +216,12 @@ void vxc_node_find_address(struct vxc_node *node);
 /* ---- tls.c ---- */
 
 /* Loads the TLS files, if the tls option is set. */
-int vxc_node_open_tls(struct vxc_node *node, struct vxc_error *err);
+[[nodiscard]] int vxc_node_open_tls(struct vxc_node *node, struct vxc_error *err);
 void vxc_node_close_tls(struct vxc_node *node);
 bool vxc_node_uses_tls(const struct vxc_node *node);
 /* Formats the certificate's expiry time, as 2036-12-21T21:12:00Z. */
 void vxc_node_certificate_expiry(const struct vxc_node *node, char text[VXC_UTC_TEXT_SIZE]);
-int vxc_node_enable_listener_tls(struct vxc_node *node, struct vxc_error *err);
+[[nodiscard]] int vxc_node_enable_listener_tls(struct vxc_node *node, struct vxc_error *err);
 /* Called each turn: reloads the TLS files when due. */
 void vxc_node_reload_tls_if_due(struct vxc_node *node);
 
@@ -236,15 +236,15 @@ uint64_t vxc_node_manage_memory(struct vxc_node *node);
 
 /* Opens state, log, vote, table and state machine, and reads node->founding.stored. `verify`: reads
  * all rows of the state first. */
-int vxc_node_open_storage(struct vxc_node *node, bool verify, struct vxc_error *err);
+[[nodiscard]] int vxc_node_open_storage(struct vxc_node *node, bool verify, struct vxc_error *err);
 /* Closes those parts of the storage that are open. */
 void vxc_node_close_storage(struct vxc_node *node);
 /* Opens the log and the vote, unless they are open. */
-int vxc_node_open_log(struct vxc_node *node, struct vxc_error *err);
-int vxc_node_open_snapshots(struct vxc_node *node, struct vxc_error *err);
+[[nodiscard]] int vxc_node_open_log(struct vxc_node *node, struct vxc_error *err);
+[[nodiscard]] int vxc_node_open_snapshots(struct vxc_node *node, struct vxc_error *err);
 /* Waits for log writes that a killed process left in flight. VXC_ECANCELED after
  * vxc_node_stop(). */
-int vxc_node_await_pending_writes(struct vxc_node *n, struct vxc_error *err);
+[[nodiscard]] int vxc_node_await_pending_writes(struct vxc_node *n, struct vxc_error *err);
 
 /* ---- data/unused.c ---- */
 
@@ -255,18 +255,18 @@ bool vxc_node_is_unused(const struct vxc_node *node);
 /* ---- data/discard.c ---- */
 
 /* Makes an unused directory equivalent to an empty one. The storage must be closed. */
-int vxc_node_discard_unused_cluster(struct vxc_node *node, struct vxc_error *err);
+[[nodiscard]] int vxc_node_discard_unused_cluster(struct vxc_node *node, struct vxc_error *err);
 /* Deletes the log and the state, and opens empty ones. */
-int vxc_node_discard_storage(struct vxc_node *node, struct vxc_error *err);
+[[nodiscard]] int vxc_node_discard_storage(struct vxc_node *node, struct vxc_error *err);
 /* Closes and deletes the state. A marker file records why it is missing, until
  * vxc_node_remove_discard_marker(). */
-int vxc_node_discard_state(struct vxc_node *node, struct vxc_error *err);
+[[nodiscard]] int vxc_node_discard_state(struct vxc_node *node, struct vxc_error *err);
 bool vxc_node_has_discarded_state(const struct vxc_node *node);
 void vxc_node_remove_discard_marker(const struct vxc_node *node);
 /* Deletes the corrupt state that is kept for diagnosis. False if there is none. */
 bool vxc_node_delete_quarantined_states(struct vxc_node *node);
 /* Closes the store and renames its directory, which replaces any earlier corrupt state. */
-int vxc_node_quarantine_state(struct vxc_node *node, struct vxc_error *err);
+[[nodiscard]] int vxc_node_quarantine_state(struct vxc_node *node, struct vxc_error *err);
 
 /* ---- lifecycle/ ---- */
 
@@ -280,7 +280,8 @@ void vxc_node_invariant(const struct vxc_node *node);
 uint64_t vxc_node_advance_startup(struct vxc_node *node);
 /* VXC_STATE_AWAITING_ADDRESS: waits for up to address-wait until this machine has the addresses of
  * host and admin. Any other problem with an address is reported when its port is opened. */
-int vxc_node_await_addresses(struct vxc_node *node, uint64_t *wait_ms, struct vxc_error *err);
+[[nodiscard]] int vxc_node_await_addresses(struct vxc_node *node, uint64_t *wait_ms,
+                                           struct vxc_error *err);
 
 uint64_t vxc_node_on_turn(void *node);
 /* True in a forked child of the process that started the node. */
@@ -318,7 +319,7 @@ void vxc_node_warn_about_auth(struct vxc_node *n);
 
 /* ---- data/endpoint_file.c ---- */
 
-int vxc_node_write_endpoint(struct vxc_node *n, struct vxc_error *err);
+[[nodiscard]] int vxc_node_write_endpoint(struct vxc_node *n, struct vxc_error *err);
 /* Returns the ms until it must be called again. */
 uint64_t vxc_node_maintain_endpoint_file(struct vxc_node *n);
 

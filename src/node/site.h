@@ -27,9 +27,11 @@ void vxc_node_log_failover(struct vxc_node *node);
 /* Writes DATA/fenced if the node has learned that a failover removed it. */
 void vxc_node_record_failover_removal(const struct vxc_node *node);
 /* VXC_EFOREIGN if DATA/fenced exists. */
-int vxc_node_check_failover_removal(const struct vxc_node *node, struct vxc_error *err);
+[[nodiscard]] int vxc_node_check_failover_removal(const struct vxc_node *node,
+                                                  struct vxc_error *err);
 
 /* Reads DATA/fenced. VXC_ENOTFOUND, VXC_ECORRUPT. */
-int vxc_fence_read(const char *data, struct vxc_failover_removal *fence, struct vxc_error *err);
+[[nodiscard]] int vxc_fence_read(const char *data, struct vxc_failover_removal *fence,
+                                 struct vxc_error *err);
 
 #endif

@@ -38,7 +38,7 @@ static void free_authority(struct authority *ca)
     vxc_buffer_free(&ca->refused);
 }
 
-static int openssl_error(struct vxc_error *err)
+[[nodiscard]] static int openssl_error(struct vxc_error *err)
 {
     const int rv =
         vxc_error_set(err, VXC_ENOMEM, "cannot create the certificate: %s", vxc_tls_last_error());
@@ -49,7 +49,7 @@ static int openssl_error(struct vxc_error *err)
 
 /* ---- files ---- */
 
-static int write_all(int fd, struct vxc_slice bytes)
+[[nodiscard]] static int write_all(int fd, struct vxc_slice bytes)
 {
     while (bytes.size > 0) {
         const ssize_t written = write(fd, bytes.data, bytes.size);
@@ -77,16 +77,16 @@ static void discard_staged_file(struct staged_file *file)
     }
 }
 
-static int discard_staged_file_with_error(struct staged_file *file, int failure,
-                                          struct vxc_error *err)
+[[nodiscard]] static int discard_staged_file_with_error(struct staged_file *file, int failure,
+                                                        struct vxc_error *err)
 {
     discard_staged_file(file);
     return vxc_error_set(err, vxc_error_from_errno(failure), "%s: %s", file->path,
                          strerror(failure));
 }
 
-static int stage_file(struct staged_file *file, const char *dir, const char *name, mode_t mode,
-                      struct vxc_slice bytes, struct vxc_error *err)
+[[nodiscard]] static int stage_file(struct staged_file *file, const char *dir, const char *name,
+                                    mode_t mode, struct vxc_slice bytes, struct vxc_error *err)
 {
     struct stat before;
     int failure;
@@ -108,7 +108,7 @@ static int stage_file(struct staged_file *file, const char *dir, const char *nam
     return failure == 0 ? 0 : discard_staged_file_with_error(file, failure, err);
 }
 
-static int commit_staged_file(struct staged_file *file, struct vxc_error *err)
+[[nodiscard]] static int commit_staged_file(struct staged_file *file, struct vxc_error *err)
 {
     if (file->temp_path[0] != '\0' && rename(file->temp_path, file->path) != 0) {
         return discard_staged_file_with_error(file, errno, err);
@@ -117,7 +117,7 @@ static int commit_staged_file(struct staged_file *file, struct vxc_error *err)
     return 0;
 }
 
-static int make_directory(const char *path, mode_t mode, struct vxc_error *err)
+[[nodiscard]] static int make_directory(const char *path, mode_t mode, struct vxc_error *err)
 {
     if (mkdir(path, mode) != 0 && errno != EEXIST) {
         return vxc_error_set(err, vxc_error_from_errno(errno), "%s: %s", path, strerror(errno));
@@ -126,8 +126,8 @@ static int make_directory(const char *path, mode_t mode, struct vxc_error *err)
 }
 
 /* Appends the certificate, or the key if that is NULL. */
-static int encode_pem(const X509 *certificate, const EVP_PKEY *key, struct vxc_buffer *out,
-                      struct vxc_error *err)
+[[nodiscard]] static int encode_pem(const X509 *certificate, const EVP_PKEY *key,
+                                    struct vxc_buffer *out, struct vxc_error *err)
 {
     BIO *bio = BIO_new(BIO_s_secmem());
     char *text = NULL;
@@ -146,8 +146,9 @@ static int encode_pem(const X509 *certificate, const EVP_PKEY *key, struct vxc_b
     return rv;
 }
 
-static int stage_pem(struct staged_file *file, const char *dir, const char *name,
-                     const X509 *certificate, const EVP_PKEY *key, struct vxc_error *err)
+[[nodiscard]] static int stage_pem(struct staged_file *file, const char *dir, const char *name,
+                                   const X509 *certificate, const EVP_PKEY *key,
+                                   struct vxc_error *err)
 {
     struct vxc_buffer text = {0};
     int rv = encode_pem(certificate, key, &text, err);
@@ -160,8 +161,8 @@ static int stage_pem(struct staged_file *file, const char *dir, const char *name
     return rv;
 }
 
-static int write_pem(const char *dir, const char *name, const X509 *certificate,
-                     const EVP_PKEY *key, struct vxc_error *err)
+[[nodiscard]] static int write_pem(const char *dir, const char *name, const X509 *certificate,
+                                   const EVP_PKEY *key, struct vxc_error *err)
 {
     struct staged_file file = {.temp_path = ""};
     const int rv = stage_pem(&file, dir, name, certificate, key, err);
@@ -276,7 +277,8 @@ static X509 *make_certificate(const struct authority *ca, const char *name, EVP_
 
 /* ---- issue ---- */
 
-static int read_authority(const char *dir, struct authority *ca, struct vxc_error *err)
+[[nodiscard]] static int read_authority(const char *dir, struct authority *ca,
+                                        struct vxc_error *err)
 {
     struct vxc_buffer key = {0};
     STACK_OF(X509) *list = NULL;
@@ -326,9 +328,10 @@ static bool is_key_on_refused_list(const struct authority *ca, const X509 *certi
 }
 
 /* Issues a certificate for the existing key, unless that is missing or refused. */
-static int issue_for_existing_key(const struct authority *ca, const char *subdir, const char *name,
-                                  struct vxc_tls_issue_request *request, X509 **certificate,
-                                  struct vxc_error *err)
+[[nodiscard]] static int issue_for_existing_key(const struct authority *ca, const char *subdir,
+                                                const char *name,
+                                                struct vxc_tls_issue_request *request,
+                                                X509 **certificate, struct vxc_error *err)
 {
     struct vxc_buffer text = {0};
     EVP_PKEY *key = NULL;
@@ -353,8 +356,9 @@ static int issue_for_existing_key(const struct authority *ca, const char *subdir
 
 /* Keeps a copy of the certificate whose key is being replaced. The operator needs it to make the
  * cluster refuse that key, and again after restoring an older snapshot. */
-static int save_replaced_certificate(const char *subdir, struct vxc_tls_issue_request *request,
-                                     struct vxc_error *err)
+[[nodiscard]] static int save_replaced_certificate(const char *subdir,
+                                                   struct vxc_tls_issue_request *request,
+                                                   struct vxc_error *err)
 {
     STACK_OF(X509) *list = NULL;
     char key[VXC_TLS_FINGERPRINT_TEXT_SIZE];
@@ -372,8 +376,9 @@ static int save_replaced_certificate(const char *subdir, struct vxc_tls_issue_re
 }
 
 /* Adds the CA to the directory's ca.crt if it is missing, and keeps the other CAs. */
-static int stage_ca_bundle(struct staged_file *file, const struct authority *ca, const char *subdir,
-                           struct vxc_tls_issue_request *request, struct vxc_error *err)
+[[nodiscard]] static int stage_ca_bundle(struct staged_file *file, const struct authority *ca,
+                                         const char *subdir, struct vxc_tls_issue_request *request,
+                                         struct vxc_error *err)
 {
     struct vxc_buffer text = {0};
     STACK_OF(X509) *list = NULL;
@@ -398,8 +403,10 @@ static int stage_ca_bundle(struct staged_file *file, const struct authority *ca,
 /* All files are staged before the first rename, so a failure such as a full disk changes nothing.
  * Between two renames, the key does not match the certificate; a reload at that moment fails and
  * keeps the files that it has loaded. */
-static int issue_into_directory(const struct authority *ca, const char *subdir, const char *name,
-                                struct vxc_tls_issue_request *request, struct vxc_error *err)
+[[nodiscard]] static int issue_into_directory(const struct authority *ca, const char *subdir,
+                                              const char *name,
+                                              struct vxc_tls_issue_request *request,
+                                              struct vxc_error *err)
 {
     struct staged_file files[VXC_TLS_FILES] = {0};
     EVP_PKEY *key = NULL;
@@ -455,8 +462,9 @@ static int find_builtin_certificate_name(const char *name)
     return -1;
 }
 
-static int issue_builtin_certificate(const struct authority *ca, const char *dir, int which,
-                                     struct vxc_tls_issue_request *request, struct vxc_error *err)
+[[nodiscard]] static int issue_builtin_certificate(const struct authority *ca, const char *dir,
+                                                   int which, struct vxc_tls_issue_request *request,
+                                                   struct vxc_error *err)
 {
     char subdir[PATH_SIZE];
     char name[64];
@@ -505,7 +513,7 @@ static bool is_empty_directory(const char *path)
     return count == 2; /* "." and ".." */
 }
 
-static int check_directories_empty(const char *dir, struct vxc_error *err)
+[[nodiscard]] static int check_directories_empty(const char *dir, struct vxc_error *err)
 {
     static const char *const subdirs[] = {"ca", "node", "admin", "client", "trust"};
 
@@ -554,8 +562,8 @@ int vxc_tls_authority_create(const char *dir, unsigned days, struct vxc_error *e
 
 /* ---- in memory ---- */
 
-static int encode_pair(struct vxc_tls_key_pair *pair, const X509 *certificate, const EVP_PKEY *key,
-                       struct vxc_error *err)
+[[nodiscard]] static int encode_pair(struct vxc_tls_key_pair *pair, const X509 *certificate,
+                                     const EVP_PKEY *key, struct vxc_error *err)
 {
     const int rv = certificate == NULL ? openssl_error(err)
                                        : encode_pem(certificate, NULL, &pair->certificate, err);

@@ -24,7 +24,7 @@ enum {
 
 /* Creates the CA and the node, admin and client certificates. Errors: VXC_EEXISTS (one of the
  * directories is not empty; nothing is created), VXC_EIO, VXC_ENOMEM. */
-int vxc_tls_authority_create(const char *dir, unsigned days, struct vxc_error *err);
+[[nodiscard]] int vxc_tls_authority_create(const char *dir, unsigned days, struct vxc_error *err);
 
 struct vxc_tls_issue_request {
     unsigned days;
@@ -40,12 +40,14 @@ struct vxc_tls_issue_request {
  * names. An existing key is reused unless wants_new_key is set or the key is recorded as refused,
  * and ca.crt keeps its other CAs. Errors: VXC_EINVAL (invalid name, or no CA), VXC_EIO,
  * VXC_ENOMEM. */
-int vxc_tls_authority_issue(const char *dir, const char *name,
-                            struct vxc_tls_issue_request *request, struct vxc_error *err);
+[[nodiscard]] int vxc_tls_authority_issue(const char *dir, const char *name,
+                                          struct vxc_tls_issue_request *request,
+                                          struct vxc_error *err);
 
 /* Records that a key is refused, so that it is not certified again. `path` is DIR/NAME or a file in
  * it, `key` a fingerprint. VXC_ENOTFOUND: DIR has no authority; VXC_EIO. */
-int vxc_tls_authority_record_refused_key(const char *path, const char *key, struct vxc_error *err);
+[[nodiscard]] int vxc_tls_authority_record_refused_key(const char *path, const char *key,
+                                                       struct vxc_error *err);
 
 /* A certificate and its private key in PEM, for callers that do not store them in a directory. */
 struct vxc_tls_key_pair {
@@ -54,12 +56,13 @@ struct vxc_tls_key_pair {
 };
 
 /* Fills the empty `pair` with a new CA. Call vxc_tls_key_pair_deinit() even after VXC_ENOMEM. */
-int vxc_tls_key_pair_create_authority(struct vxc_tls_key_pair *pair, struct vxc_error *err);
+[[nodiscard]] int vxc_tls_key_pair_create_authority(struct vxc_tls_key_pair *pair,
+                                                    struct vxc_error *err);
 /* Fills the empty `pair` with a certificate for the DNS name `name`. VXC_EINVAL: the issuer is
  * corrupt or has expired; the message calls it `origin`. */
-int vxc_tls_key_pair_issue(struct vxc_tls_key_pair *pair, const char *name,
-                           const struct vxc_tls_key_pair *issuer, const char *origin,
-                           struct vxc_error *err);
+[[nodiscard]] int vxc_tls_key_pair_issue(struct vxc_tls_key_pair *pair, const char *name,
+                                         const struct vxc_tls_key_pair *issuer, const char *origin,
+                                         struct vxc_error *err);
 void vxc_tls_key_pair_deinit(struct vxc_tls_key_pair *pair);
 
 /* ---- describe.c ---- */
@@ -79,9 +82,9 @@ struct vxc_tls_certificate {
 
 /* Calls on_certificate for each certificate in a file, or in a directory's tls.crt and ca.crt.
  * Errors: VXC_ENOTFOUND, VXC_EINVAL. */
-int vxc_tls_describe_certificates(const char *path, void *data,
-                                  void (*on_certificate)(void *data,
-                                                         const struct vxc_tls_certificate *one),
-                                  struct vxc_error *err);
+[[nodiscard]] int vxc_tls_describe_certificates(
+    const char *path, void *data,
+    void (*on_certificate)(void *data, const struct vxc_tls_certificate *one),
+    struct vxc_error *err);
 
 #endif

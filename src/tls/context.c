@@ -14,7 +14,8 @@ enum { CA, OWN, KEY };
 
 /* Rejects a world-writable key. A world-readable one is also unsafe, but only gets a warning,
  * because containers often mount it that way. */
-static int check_key_file_permissions(const struct vxc_tls_context *context, struct vxc_error *err)
+[[nodiscard]] static int check_key_file_permissions(const struct vxc_tls_context *context,
+                                                    struct vxc_error *err)
 {
     return (context->file_stats[KEY].st_mode & S_IWOTH) == 0
                ? 0
@@ -23,8 +24,8 @@ static int check_key_file_permissions(const struct vxc_tls_context *context, str
                                context->dir, file_names[KEY]);
 }
 
-static int read_file(struct vxc_tls_context *context, int file, EVP_PKEY **key,
-                     struct vxc_error *err)
+[[nodiscard]] static int read_file(struct vxc_tls_context *context, int file, EVP_PKEY **key,
+                                   struct vxc_error *err)
 {
     struct vxc_buffer pem = {0};
     int rv =
@@ -57,7 +58,8 @@ static bool is_client_without_certificate(const struct vxc_tls_context *context)
     return context->side == VXC_TLS_CLIENT;
 }
 
-static int read_files(struct vxc_tls_context *context, EVP_PKEY **key, struct vxc_error *err)
+[[nodiscard]] static int read_files(struct vxc_tls_context *context, EVP_PKEY **key,
+                                    struct vxc_error *err)
 {
     const int count = is_client_without_certificate(context) ? 1 : VXC_TLS_FILES;
     int rv = 0;
@@ -75,7 +77,8 @@ static int read_files(struct vxc_tls_context *context, EVP_PKEY **key, struct vx
 }
 
 /* Rejects a certificate that no client would accept, regardless of trust and dates. */
-static int check_server_certificate(const struct vxc_tls_context *context, struct vxc_error *err)
+[[nodiscard]] static int check_server_certificate(const struct vxc_tls_context *context,
+                                                  struct vxc_error *err)
 {
     const struct vxc_tls_chain *chain = &context->chain;
     X509 *own = sk_X509_value(context->own, 0);
@@ -99,7 +102,8 @@ static int check_server_certificate(const struct vxc_tls_context *context, struc
                : vxc_error_set(err, VXC_EINVAL, "%s/%s: %s", context->dir, file_names[OWN], text);
 }
 
-static int install_identity(struct vxc_tls_context *context, EVP_PKEY *key, struct vxc_error *err)
+[[nodiscard]] static int install_identity(struct vxc_tls_context *context, EVP_PKEY *key,
+                                          struct vxc_error *err)
 {
     X509 *own = sk_X509_value(context->own, 0);
     STACK_OF(X509) * issuers;
@@ -126,8 +130,8 @@ static int install_identity(struct vxc_tls_context *context, EVP_PKEY *key, stru
     return rv;
 }
 
-static int install_certificates(struct vxc_tls_context *context, EVP_PKEY *key,
-                                struct vxc_error *err)
+[[nodiscard]] static int install_certificates(struct vxc_tls_context *context, EVP_PKEY *key,
+                                              struct vxc_error *err)
 {
     X509_STORE *store = SSL_CTX_get_cert_store(context->ssl);
 

@@ -40,12 +40,13 @@ struct vxc_tls_expiry {
 
 /* Reads the files and checks that the key matches the certificate; for a server, also its usage and
  * chain. Errors: VXC_EINVAL (names the file and the reason), VXC_ENOMEM. */
-int vxc_tls_context_create(const char *dir, enum vxc_tls_side side,
-                           struct vxc_tls_context **context, struct vxc_error *err);
+[[nodiscard]] int vxc_tls_context_create(const char *dir, enum vxc_tls_side side,
+                                         struct vxc_tls_context **context, struct vxc_error *err);
 /* A context for the connections that a server opens itself, with the same certificates. It is for
  * vxc_tls_stream_create() only, and independent of `server`. VXC_ENOMEM. */
-int vxc_tls_context_create_dialer(const struct vxc_tls_context *server,
-                                  struct vxc_tls_context **dialer, struct vxc_error *err);
+[[nodiscard]] int vxc_tls_context_create_dialer(const struct vxc_tls_context *server,
+                                                struct vxc_tls_context **dialer,
+                                                struct vxc_error *err);
 /* Streams created from the context remain usable. Accepts NULL. */
 void vxc_tls_context_free(struct vxc_tls_context *context);
 
@@ -56,8 +57,8 @@ void vxc_tls_context_free(struct vxc_tls_context *context);
  * the next call tries again. A valid certificate is never replaced by one that is expired, not yet
  * valid or without its chain, nor a server's by one for other names. VXC_EINVAL names the file and
  * the reason; VXC_ENOMEM. */
-int vxc_tls_context_reload(struct vxc_tls_context *current, struct vxc_tls_context **next,
-                           struct vxc_error *err);
+[[nodiscard]] int vxc_tls_context_reload(struct vxc_tls_context *current,
+                                         struct vxc_tls_context **next, struct vxc_error *err);
 /* True when the certificate that the last reload refused as not yet valid has become valid. */
 bool vxc_tls_context_reload_is_due(const struct vxc_tls_context *context);
 /* Records that a server has denied this client, so that a reload accepts a certificate of any
@@ -72,8 +73,8 @@ bool vxc_tls_context_files_are_unchanged(const struct vxc_tls_context *context);
 bool vxc_tls_context_key_file_is_private(const struct vxc_tls_context *context);
 /* Returns VXC_EINVAL with the reason if peers would reject the local certificate now, whichever CAs
  * they trust. */
-int vxc_tls_context_check_own_certificate(const struct vxc_tls_context *context,
-                                          struct vxc_error *err);
+[[nodiscard]] int vxc_tls_context_check_own_certificate(const struct vxc_tls_context *context,
+                                                        struct vxc_error *err);
 /* The earliest expiry in the local chain, or the latest one in ca.crt if that is earlier. Borrowed
  * from the context. */
 const struct vxc_tls_expiry *vxc_tls_context_expiry(const struct vxc_tls_context *context);

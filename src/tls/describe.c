@@ -32,7 +32,8 @@ struct certificate_files {
     STACK_OF(X509) * lists[2];
 };
 
-static int load_file(const char *path, struct certificate_files *listing, struct vxc_error *err)
+[[nodiscard]] static int load_file(const char *path, struct certificate_files *listing,
+                                   struct vxc_error *err)
 {
     const char *slash = strrchr(path, '/');
     char dir[4096] = ".";
@@ -44,8 +45,8 @@ static int load_file(const char *path, struct certificate_files *listing, struct
     return vxc_tls_load_certificates(dir, listing->files[0], &listing->lists[0], err);
 }
 
-static int load_directory(const char *path, struct certificate_files *listing,
-                          struct vxc_error *err)
+[[nodiscard]] static int load_directory(const char *path, struct certificate_files *listing,
+                                        struct vxc_error *err)
 {
     const int own = vxc_tls_load_certificates(path, listing->files[0], &listing->lists[0], err);
     int ca;

@@ -31,6 +31,7 @@ void vxc_tls_external_shutdown(struct ssl_st *ssl);
 
 /* Lets a new client context also negotiate TLS 1.2 and more groups. The rules of trust stay the
  * same. VXC_ENOMEM. */
-int vxc_tls_external_allow_tls12(struct vxc_tls_context *context, struct vxc_error *err);
+[[nodiscard]] int vxc_tls_external_allow_tls12(struct vxc_tls_context *context,
+                                               struct vxc_error *err);
 
 #endif

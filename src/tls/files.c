@@ -15,7 +15,7 @@ const char *vxc_tls_last_error(void)
     return reason == NULL ? "out of memory" : reason;
 }
 
-static int read_all(int fd, struct vxc_buffer *text)
+[[nodiscard]] static int read_all(int fd, struct vxc_buffer *text)
 {
     ssize_t got;
 

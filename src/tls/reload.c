@@ -36,8 +36,9 @@ static bool covers_a_name_of(X509 *certificate, const X509 *other)
 }
 
 /* A node does not know which name its clients expect, only that it is one of its current names. */
-static int check_server_names_overlap(const struct vxc_tls_context *current,
-                                      const struct vxc_tls_context *next, struct vxc_error *err)
+[[nodiscard]] static int check_server_names_overlap(const struct vxc_tls_context *current,
+                                                    const struct vxc_tls_context *next,
+                                                    struct vxc_error *err)
 {
     char before[VXC_TLS_LABEL_SIZE];
     char after[VXC_TLS_LABEL_SIZE];
@@ -89,8 +90,9 @@ int vxc_tls_context_check_own_certificate(const struct vxc_tls_context *context,
 }
 
 /* A client certificate without a subjectAltName must not replace one that has it. */
-static int check_client_keeps_alt_names(const struct vxc_tls_context *current,
-                                        const struct vxc_tls_context *next, struct vxc_error *err)
+[[nodiscard]] static int check_client_keeps_alt_names(const struct vxc_tls_context *current,
+                                                      const struct vxc_tls_context *next,
+                                                      struct vxc_error *err)
 {
     if (X509_get_ext_by_NID(leaf_of(next), NID_subject_alt_name, -1) >= 0 ||
         X509_get_ext_by_NID(leaf_of(current), NID_subject_alt_name, -1) < 0) {
@@ -114,8 +116,9 @@ static bool has_valid_authority(const struct vxc_tls_context *context)
     return false;
 }
 
-static int check_valid_ca_remains(const struct vxc_tls_context *current,
-                                  const struct vxc_tls_context *next, struct vxc_error *err)
+[[nodiscard]] static int check_valid_ca_remains(const struct vxc_tls_context *current,
+                                                const struct vxc_tls_context *next,
+                                                struct vxc_error *err)
 {
     const X509 *first = sk_X509_value(next->ca, 0);
     char why[VXC_ERROR_TEXT_MAX];
@@ -142,8 +145,9 @@ static bool have_same_issuer(X509 *a, X509 *b)
 /* Peers may trust an authority that is not in the local ca.crt, so the chain cannot always be
  * verified here. It must then lead to the same issuer as the current chain, or include its root.
  * That catches a missing intermediate certificate, and the certificate of another cluster. */
-static int check_new_chain_issuer(const struct vxc_tls_context *current,
-                                  const struct vxc_tls_context *next, struct vxc_error *err)
+[[nodiscard]] static int check_new_chain_issuer(const struct vxc_tls_context *current,
+                                                const struct vxc_tls_context *next,
+                                                struct vxc_error *err)
 {
     const int count = sk_X509_num(next->chain.path);
     const bool was_self_signed = current->chain.has_root && sk_X509_num(current->chain.path) == 1;
@@ -170,8 +174,9 @@ static int check_new_chain_issuer(const struct vxc_tls_context *current,
 
 /* ---- the decision ---- */
 
-static int check_replacement(const struct vxc_tls_context *current,
-                             const struct vxc_tls_context *next, struct vxc_error *err)
+[[nodiscard]] static int check_replacement(const struct vxc_tls_context *current,
+                                           const struct vxc_tls_context *next,
+                                           struct vxc_error *err)
 {
     int rv = check_valid_ca_remains(current, next, err);
 

@@ -295,7 +295,7 @@ static void clear_errors(void)
 }
 
 /* Moves the deferred output to `out`. */
-static int flush_deferred(struct vxc_tls_stream *stream, struct vxc_buffer *out)
+[[nodiscard]] static int flush_deferred(struct vxc_tls_stream *stream, struct vxc_buffer *out)
 {
     const int rv = vxc_buffer_append(out, stream->deferred.data, stream->deferred.size);
 
@@ -305,7 +305,7 @@ static int flush_deferred(struct vxc_tls_stream *stream, struct vxc_buffer *out)
     return rv;
 }
 
-static int fail(struct vxc_tls_stream *stream, struct vxc_error *err)
+[[nodiscard]] static int fail(struct vxc_tls_stream *stream, struct vxc_error *err)
 {
     const unsigned long code = ERR_peek_error();
     const int reason = ERR_GET_REASON(code);

@@ -25,25 +25,25 @@ enum { VXC_TLS_BINDING_SIZE = 32 };
 /* Creates a stream for the context's side. A client requires a certificate for `name`, a host name
  * (also sent as SNI) or numeric address. NULL accepts any, for peers that authenticate in another
  * way. Errors: VXC_ENOMEM. */
-int vxc_tls_stream_create(const struct vxc_tls_context *context, const char *name,
-                          struct vxc_tls_stream **stream, struct vxc_error *err);
+[[nodiscard]] int vxc_tls_stream_create(const struct vxc_tls_context *context, const char *name,
+                                        struct vxc_tls_stream **stream, struct vxc_error *err);
 void vxc_tls_stream_free(struct vxc_tls_stream *stream); /* accepts NULL */
 
 /* Advances the handshake: consumes bytes from *in and appends to `out`, which must be sent even on
  * failure. Returns 0 when done; the rest of *in is then for vxc_tls_decrypt(). Errors: VXC_EBUSY
  * (more input is needed), VXC_EPROTO, VXC_ENOMEM. */
-int vxc_tls_handshake(struct vxc_tls_stream *stream, struct vxc_slice *in, struct vxc_buffer *out,
-                      struct vxc_error *err);
+[[nodiscard]] int vxc_tls_handshake(struct vxc_tls_stream *stream, struct vxc_slice *in,
+                                    struct vxc_buffer *out, struct vxc_error *err);
 
 /* Decrypts bytes from *in into to[capacity]. If *got < capacity, *in is used up; the stream buffers
  * a partial record. Errors: VXC_ECLOSED (close_notify), VXC_EPROTO, VXC_ENOMEM. */
-int vxc_tls_decrypt(struct vxc_tls_stream *stream, struct vxc_slice *in, void *to, size_t capacity,
-                    size_t *got, struct vxc_error *err);
+[[nodiscard]] int vxc_tls_decrypt(struct vxc_tls_stream *stream, struct vxc_slice *in, void *to,
+                                  size_t capacity, size_t *got, struct vxc_error *err);
 
 /* Encrypts the bytes and appends them to `out`. After VXC_ENOMEM or VXC_EPROTO the stream is
  * unusable. */
-int vxc_tls_encrypt(struct vxc_tls_stream *stream, struct vxc_slice bytes, struct vxc_buffer *out,
-                    struct vxc_error *err);
+[[nodiscard]] int vxc_tls_encrypt(struct vxc_tls_stream *stream, struct vxc_slice bytes,
+                                  struct vxc_buffer *out, struct vxc_error *err);
 
 /* Frees the 34 KB of record buffers; call it periodically. Returns false if a partly read record
  * still needs them. */

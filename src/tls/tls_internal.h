@@ -28,8 +28,8 @@ struct vxc_tls_chain {
 
 /* Builds the chain of the first certificate of `own` from both lists; `ca` may be NULL. Call
  * vxc_tls_chain_deinit() even after VXC_ENOMEM. */
-int vxc_tls_chain_build(struct vxc_tls_chain *chain, const STACK_OF(X509) * own,
-                        const STACK_OF(X509) * ca, int64_t now_s);
+[[nodiscard]] int vxc_tls_chain_build(struct vxc_tls_chain *chain, const STACK_OF(X509) * own,
+                                      const STACK_OF(X509) * ca, int64_t now_s);
 void vxc_tls_chain_deinit(struct vxc_tls_chain *chain);
 X509 *vxc_tls_chain_top(const struct vxc_tls_chain *chain);
 X509 *vxc_tls_chain_first_to_expire(const struct vxc_tls_chain *chain);
@@ -37,7 +37,7 @@ X509 *vxc_tls_chain_first_to_expire(const struct vxc_tls_chain *chain);
 bool vxc_tls_chain_verify(const struct vxc_tls_chain *chain, char *why, size_t size);
 
 /* X509_V_OK, X509_V_ERR_CERT_HAS_EXPIRED or X509_V_ERR_CERT_NOT_YET_VALID. */
-int vxc_tls_check_dates(const X509 *certificate, int64_t now_s);
+[[nodiscard]] int vxc_tls_check_dates(const X509 *certificate, int64_t now_s);
 bool vxc_tls_list_contains_certificate(const STACK_OF(X509) * list, const X509 *certificate);
 /* Whether the key usage and extended key usage allow server authentication. */
 bool vxc_tls_is_for_servers(X509 *certificate);
@@ -77,16 +77,17 @@ int vxc_tls_verify_peer(X509_STORE_CTX *check, void *data);
 
 /* Reads DIR/NAME and its metadata. The text is normalized: no byte order marks, trimmed lines that
  * end in LF, and a final NUL. VXC_ENOTFOUND if the file is missing. */
-int vxc_tls_read_file(const char *dir, const char *name, struct vxc_buffer *text,
-                      struct stat *file_stat, struct vxc_error *err);
+[[nodiscard]] int vxc_tls_read_file(const char *dir, const char *name, struct vxc_buffer *text,
+                                    struct stat *file_stat, struct vxc_error *err);
 /* Parses all certificates of a PEM text, in order. VXC_EINVAL names the file. */
-int vxc_tls_read_certificates(const char *dir, const char *name, struct vxc_slice text,
-                              STACK_OF(X509) * *list, struct vxc_error *err);
+[[nodiscard]] int vxc_tls_read_certificates(const char *dir, const char *name,
+                                            struct vxc_slice text, STACK_OF(X509) * *list,
+                                            struct vxc_error *err);
 /* Reads a file and parses its certificates. */
-int vxc_tls_load_certificates(const char *dir, const char *name, STACK_OF(X509) * *list,
-                              struct vxc_error *err);
-int vxc_tls_read_key(const char *dir, const char *name, struct vxc_slice text, EVP_PKEY **key,
-                     struct vxc_error *err);
+[[nodiscard]] int vxc_tls_load_certificates(const char *dir, const char *name,
+                                            STACK_OF(X509) * *list, struct vxc_error *err);
+[[nodiscard]] int vxc_tls_read_key(const char *dir, const char *name, struct vxc_slice text,
+                                   EVP_PKEY **key, struct vxc_error *err);
 
 /* Zeroes and frees a buffer that may hold a private key. */
 void vxc_tls_wipe(struct vxc_buffer *text);

@@ -80,14 +80,14 @@ bool vxc_list_next_multimap_entry(struct vxc_list *list, struct vxc_slice *key,
 bool vxc_list_next_message(struct vxc_list *list, uint16_t *kind, struct vxc_slice *payload);
 
 /* Parses a count-prefixed list, as the state machine returns it. Errors: VXC_EPROTO. */
-int vxc_list_read_items(struct vxc_slice encoded, struct vxc_list *list);
+[[nodiscard]] int vxc_list_read_items(struct vxc_slice encoded, struct vxc_list *list);
 
 /* ---- fields ---- */
 
 /* Decodes `count` fields from *rest into the struct at `out`. With `allow_missing`, fields past the
  * end of *rest read as zero, absent or empty. On VXC_EPROTO, *rest is unchanged. */
-int vxc_fields_decode(const struct vxc_field_schema *fields, size_t count, bool allow_missing,
-                      struct vxc_slice *rest, void *out);
+[[nodiscard]] int vxc_fields_decode(const struct vxc_field_schema *fields, size_t count,
+                                    bool allow_missing, struct vxc_slice *rest, void *out);
 
 /* The encoded size, or SIZE_MAX if a byte field is too long for its u32 length. */
 size_t vxc_fields_size(const struct vxc_field_schema *fields, size_t count, const void *in);

@@ -30,7 +30,8 @@ static uint32_t checksum_of(const uint8_t *frame, uint32_t size)
 }
 
 /* Parses the header, sequence and floor of a frame of `size` bytes. `bytes` must contain them. */
-static int read_headers(struct vxc_slice bytes, uint32_t size, struct vxc_frame *frame)
+[[nodiscard]] static int read_headers(struct vxc_slice bytes, uint32_t size,
+                                      struct vxc_frame *frame)
 {
     const uint8_t *p = bytes.data;
     uint32_t head = VXC_FRAME_HEADER_SIZE;
@@ -172,7 +173,8 @@ static bool has_unfinished_frame_at(const struct vxc_buffer *out, size_t offset)
 
 /* Writes the size of the frame at `offset`, counting `more` bytes that are not in `out`. Removes
  * the frame on failure. */
-static int write_frame_size(struct vxc_buffer *out, size_t offset, size_t more, uint32_t size_max)
+[[nodiscard]] static int write_frame_size(struct vxc_buffer *out, size_t offset, size_t more,
+                                          uint32_t size_max)
 {
     int rv = 0;
 

@@ -46,8 +46,8 @@ struct vxc_frame {
  *   VXC_EBUSY   more bytes are needed; *need is the frame's size if known, else 16
  * After VXC_EPROTO (too short for its headers), VXC_ETOOBIG, VXC_ECRC or VXC_EVERSION, close the
  * stream. The size is checked as soon as 8 bytes have arrived. */
-int vxc_frame_decode(struct vxc_slice bytes, uint32_t size_max, struct vxc_frame *frame,
-                     uint32_t *need);
+[[nodiscard]] int vxc_frame_decode(struct vxc_slice bytes, uint32_t size_max,
+                                   struct vxc_frame *frame, uint32_t *need);
 
 /* Parses the first frame without verifying its checksum, so use the result only as a hint. Returns
  * false if the frame is incomplete. */
@@ -58,8 +58,8 @@ bool vxc_frame_peek(struct vxc_slice bytes, struct vxc_frame *frame);
  * VXC_FRAME_CHECKED_FROM on. Errors as for vxc_frame_decode(), except VXC_ECRC; VXC_EBUSY until the
  * headers have arrived. */
 enum { VXC_FRAME_CHECKED_FROM = 4 };
-int vxc_frame_decode_head(struct vxc_slice bytes, uint32_t size_max, struct vxc_frame *frame,
-                          uint32_t *checksum);
+[[nodiscard]] int vxc_frame_decode_head(struct vxc_slice bytes, uint32_t size_max,
+                                        struct vxc_frame *frame, uint32_t *checksum);
 
 /* Appends a frame header to `out` and returns its offset. Append the payload, then call
  * vxc_frame_finish(). A buffer may hold several frames. */
@@ -70,20 +70,22 @@ size_t vxc_frame_begin_sequenced(struct vxc_buffer *out, uint8_t flags, uint16_t
 /* Fills in the size and checksum. Removes the frame on VXC_ETOOBIG (above VXC_FRAME_SIZE_MAX) or
  * VXC_ENOMEM (begin had failed). If appending the payload fails, call vxc_frame_cancel()
  * instead. */
-int vxc_frame_finish(struct vxc_buffer *out, size_t offset);
+[[nodiscard]] int vxc_frame_finish(struct vxc_buffer *out, size_t offset);
 /* Like vxc_frame_finish(), with another size limit, for peer frames. */
-int vxc_frame_finish_with_size_limit(struct vxc_buffer *out, size_t offset, uint32_t size_max);
+[[nodiscard]] int vxc_frame_finish_with_size_limit(struct vxc_buffer *out, size_t offset,
+                                                   uint32_t size_max);
 void vxc_frame_cancel(struct vxc_buffer *out, size_t offset);
 /* Like vxc_frame_finish(), for a payload that includes `hole` without copying it. The sender
  * inserts those bytes at offset `hole_at` of `out`; size and checksum cover them. */
-int vxc_frame_finish_with_borrowed_bytes(struct vxc_buffer *out, size_t offset,
-                                         struct vxc_slice hole, size_t hole_at);
+[[nodiscard]] int vxc_frame_finish_with_borrowed_bytes(struct vxc_buffer *out, size_t offset,
+                                                       struct vxc_slice hole, size_t hole_at);
 
 /* The size in the header of a valid frame. */
 uint32_t vxc_frame_size(const uint8_t *frame);
 /* Appends the header of a fragment; the sender adds `payload_size` bytes of a larger frame. The
  * checksum covers only the header, because that frame has its own. VXC_ENOMEM. */
-int vxc_frame_put_fragment_header(struct vxc_buffer *out, size_t payload_size, bool has_more);
+[[nodiscard]] int vxc_frame_put_fragment_header(struct vxc_buffer *out, size_t payload_size,
+                                                bool has_more);
 
 /* Sets the request id and recomputes the checksum, for a modified copy of a finished frame. */
 void vxc_frame_rewrite_request_id(uint8_t *frame, uint32_t request_id);

@@ -210,8 +210,8 @@ int vxc_message_encode_with_borrowed_field(const struct vxc_message *message, st
 }
 
 /* Appends the message as the payload of the frame at `offset`, and finishes the frame. */
-static int append_payload_and_finish_frame(const struct vxc_message *message, size_t offset,
-                                           struct vxc_buffer *out)
+[[nodiscard]] static int append_payload_and_finish_frame(const struct vxc_message *message,
+                                                         size_t offset, struct vxc_buffer *out)
 {
     int rv = vxc_message_encode(message, out);
 

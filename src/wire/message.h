@@ -51,28 +51,30 @@ struct vxc_message {
 /* Decodes a payload and ignores trailing bytes. Missing trailing fields read as zero, absent or
  * empty in extensions (kind >= 100), and are an error in kinds 1 to 74. Errors: VXC_EKIND,
  * VXC_EPROTO; *message is then undefined. */
-int vxc_message_decode(uint16_t kind, struct vxc_slice payload, struct vxc_message *message);
+[[nodiscard]] int vxc_message_decode(uint16_t kind, struct vxc_slice payload,
+                                     struct vxc_message *message);
 
 /* Appends the payload, or nothing on failure. Errors: VXC_EKIND, VXC_ENOMEM, VXC_ETOOBIG (exceeds a
  * frame). */
-int vxc_message_encode(const struct vxc_message *message, struct vxc_buffer *out);
+[[nodiscard]] int vxc_message_encode(const struct vxc_message *message, struct vxc_buffer *out);
 
 /* Like vxc_message_encode(), but does not copy the field whose slice is `hole` (same address and
  * size). The sender inserts those bytes at offset *hole_at of `out`. VXC_EINVAL if no field
  * matches. */
-int vxc_message_encode_with_borrowed_field(const struct vxc_message *message, struct vxc_slice hole,
-                                           struct vxc_buffer *out, size_t *hole_at);
+[[nodiscard]] int vxc_message_encode_with_borrowed_field(const struct vxc_message *message,
+                                                         struct vxc_slice hole,
+                                                         struct vxc_buffer *out, size_t *hole_at);
 
 /* Bytes that encode would append; 0 for an unknown kind. */
 size_t vxc_message_payload_size(const struct vxc_message *message);
 
 /* Appends a complete frame, or nothing on failure. Errors: VXC_EKIND, VXC_ENOMEM, VXC_ETOOBIG. */
-int vxc_message_frame(const struct vxc_message *message, uint8_t flags, uint32_t request_id,
-                      struct vxc_buffer *out);
+[[nodiscard]] int vxc_message_frame(const struct vxc_message *message, uint8_t flags,
+                                    uint32_t request_id, struct vxc_buffer *out);
 /* Like vxc_message_frame(), with sequence and floor. */
-int vxc_message_frame_sequenced(const struct vxc_message *message, uint8_t flags,
-                                uint32_t request_id, uint64_t sequence, uint64_t floor,
-                                struct vxc_buffer *out);
+[[nodiscard]] int vxc_message_frame_sequenced(const struct vxc_message *message, uint8_t flags,
+                                              uint32_t request_id, uint64_t sequence,
+                                              uint64_t floor, struct vxc_buffer *out);
 
 /* ---- the schema, for documentation, vectors and tests ---- */
 

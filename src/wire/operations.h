@@ -41,11 +41,12 @@ struct vxc_sync_operation {
 
 /* Decodes the next operation and advances *rest. On VXC_EPROTO (unknown tag or truncated field)
  * *rest is unchanged: operations have no length prefix, so none can be skipped. */
-int vxc_sync_decode(struct vxc_slice *rest, struct vxc_sync_operation *operation);
+[[nodiscard]] int vxc_sync_decode(struct vxc_slice *rest, struct vxc_sync_operation *operation);
 
 /* Appends the tag and fields, or nothing on failure. Errors: VXC_EINVAL (unknown tag), VXC_ENOMEM,
  * VXC_ETOOBIG. */
-int vxc_sync_encode(const struct vxc_sync_operation *operation, struct vxc_buffer *out);
+[[nodiscard]] int vxc_sync_encode(const struct vxc_sync_operation *operation,
+                                  struct vxc_buffer *out);
 
 /* Removes the next operation from a decoded OPERATIONS list. Returns false at the end. */
 bool vxc_list_next_sync(struct vxc_list *list, struct vxc_sync_operation *operation);

@@ -98,7 +98,7 @@ void vxc_disk_start_writeback(int fd, uint64_t offset, size_t size)
 
 /* Converts the result of sync_file_range(). Lack of support is no error: the final flush then
  * writes everything. */
-static int check_sync_range_result(int rc)
+[[nodiscard]] static int check_sync_range_result(int rc)
 {
     return rc == 0 || errno == ENOSYS || errno == EINVAL || errno == ESPIPE
                ? 0
@@ -355,7 +355,7 @@ int vxc_disk_sync_directory(int directory)
 }
 
 /* Flushes the parent, which holds the entry of a new directory. */
-static int sync_parent(const char *path)
+[[nodiscard]] static int sync_parent(const char *path)
 {
     char parent[PATH_MAX];
     int fd;

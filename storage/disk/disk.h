@@ -15,18 +15,18 @@
 
 /* Opens a file in the directory, with O_DIRECT if the file system supports it. `flags` are those of
  * openat(2); a new file gets mode 0600. A forked child does not inherit the descriptor. */
-int vxc_disk_open_direct(int directory, const char *name, int flags, int *fd);
+[[nodiscard]] int vxc_disk_open_direct(int directory, const char *name, int flags, int *fd);
 
 /* Reads exactly `size` bytes. Returns VXC_EIO if the file is too short. */
-int vxc_disk_read(int fd, uint64_t offset, void *data, size_t size);
-int vxc_disk_write(int fd, uint64_t offset, const void *data, size_t size);
+[[nodiscard]] int vxc_disk_read(int fd, uint64_t offset, void *data, size_t size);
+[[nodiscard]] int vxc_disk_write(int fd, uint64_t offset, const void *data, size_t size);
 
 /* Starts writeback of a range, so that the next flush has little to do. Neither waits nor fails. */
 void vxc_disk_start_writeback(int fd, uint64_t offset, size_t size);
 
 /* Truncates a file to 0 bytes, unless it is already empty: after such a truncation, ext4 writes the
  * file to disk when it is closed, even if it is temporary. */
-int vxc_disk_truncate_to_zero(int fd);
+[[nodiscard]] int vxc_disk_truncate_to_zero(int fd);
 
 /* Closes a writable file that nothing else uses. A deleted file is first truncated in steps,
  * because discarding all its blocks at once stalls the disk for up to a second per gigabyte. While
@@ -44,11 +44,12 @@ struct vxc_disk_writeback_progress {
 struct vxc_disk_writeback_progress vxc_disk_writeback_for_temp_file(void);
 /* Starts writeback of the new part of a file that has grown to `size`. May wait for the previous
  * step. The caller must handle an error, because a later flush will not report it again. */
-int vxc_disk_trickle_writeback(struct vxc_disk_writeback_progress *trickle, int fd, uint64_t size);
+[[nodiscard]] int vxc_disk_trickle_writeback(struct vxc_disk_writeback_progress *trickle, int fd,
+                                             uint64_t size);
 /* Writes back all modified pages of an existing file, in small steps. */
-int vxc_disk_write_back_file(int fd);
+[[nodiscard]] int vxc_disk_write_back_file(int fd);
 /* Writes the modified pages of a range and waits for them. `size` must not be 0. */
-int vxc_disk_write_back_range(int fd, uint64_t offset, uint64_t size);
+[[nodiscard]] int vxc_disk_write_back_range(int fd, uint64_t offset, uint64_t size);
 
 /* A sequential reader or writer has advanced from `before` to `after`. Drops clean pages far behind
  * it, so that a file which is used once occupies at most 1/16 of the memory. */
@@ -56,10 +57,10 @@ void vxc_disk_drop_cache_behind(int fd, uint64_t before, uint64_t after);
 
 /* Preallocates the file to `size` bytes. If the file system cannot do that, only the size is set
  * and *reserved is false, so writes may still run out of space. */
-int vxc_disk_allocate(int fd, uint64_t size, bool *reserved);
+[[nodiscard]] int vxc_disk_allocate(int fd, uint64_t size, bool *reserved);
 
 /* Writes zeros to [from, to), both aligned to blocks. Does not flush. */
-int vxc_disk_zero(int fd, uint64_t from, uint64_t to);
+[[nodiscard]] int vxc_disk_zero(int fd, uint64_t from, uint64_t to);
 
 /* Offset of the first byte at or after `from` that may be data; `size` if there is none. */
 uint64_t vxc_disk_next_data(int fd, uint64_t from, uint64_t size);
@@ -87,10 +88,10 @@ void vxc_disk_disable_cow(int directory);
 bool vxc_disk_may_copy_on_write(const char *path);
 
 /* Makes the entries of a directory durable. */
-int vxc_disk_sync_directory(int directory);
+[[nodiscard]] int vxc_disk_sync_directory(int directory);
 
 /* Opens the directory `path`. With `create`, a missing one is created durably with mode 0700, and
  * removed again on failure. */
-int vxc_disk_open_directory(const char *path, bool create, int *directory);
+[[nodiscard]] int vxc_disk_open_directory(const char *path, bool create, int *directory);
 
 #endif

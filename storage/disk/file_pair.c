@@ -20,7 +20,7 @@ struct loaded_copy {
     struct vxc_error err;
 };
 
-static int init_names(struct vxc_file_pair *pair, const char *name)
+[[nodiscard]] static int init_names(struct vxc_file_pair *pair, const char *name)
 {
     for (int i = 0; i < 2; i++) {
         int length = snprintf(pair->name[i], sizeof pair->name[i], "%s-%c", name, 'a' + i);
@@ -33,9 +33,9 @@ static int init_names(struct vxc_file_pair *pair, const char *name)
 }
 
 /* Reads and validates copy i. Returns only I/O and memory errors; sets copy->rv to the verdict. */
-static int load_copy(struct vxc_file_pair *pair, int i, int directory, bool read_only,
-                     vxc_file_pair_validate_cb validate, void *data, struct loaded_copy *copy,
-                     struct vxc_error *err)
+[[nodiscard]] static int load_copy(struct vxc_file_pair *pair, int i, int directory, bool read_only,
+                                   vxc_file_pair_validate_cb validate, void *data,
+                                   struct loaded_copy *copy, struct vxc_error *err)
 {
     struct stat st;
     int rv;
@@ -72,7 +72,7 @@ static int load_copy(struct vxc_file_pair *pair, int i, int directory, bool read
 }
 
 /* Returns the index of the newest valid copy, or an error. */
-static int choose_copy(const struct loaded_copy copies[2], struct vxc_error *err)
+[[nodiscard]] static int choose_copy(const struct loaded_copy copies[2], struct vxc_error *err)
 {
     for (int i = 0; i < 2; i++) {
         /* A copy with a newer format or a foreign owner is not corrupt and must not be
@@ -101,16 +101,16 @@ static void temporary_name(const struct vxc_file_pair *pair, int i,
     (void)snprintf(part, VXC_FILE_PAIR_NAME_MAX + 8, "%s.part", pair->name[i]);
 }
 
-static int temporary_file_error(const struct vxc_file_pair *pair, int i, const char *step, int rv,
-                                struct vxc_error *err)
+[[nodiscard]] static int temporary_file_error(const struct vxc_file_pair *pair, int i,
+                                              const char *step, int rv, struct vxc_error *err)
 {
     return vxc_error_set(err, rv, "%s.part: %s: %s", pair->name[i], step, strerror(errno));
 }
 
 /* Writes a copy under a temporary name, so that the final name never refers to a partial file.
  * Starts writeback immediately, so that the flushes of two copies overlap. */
-static int write_temporary_copy(struct vxc_file_pair *pair, int i, int directory, const void *bytes,
-                                struct vxc_error *err)
+[[nodiscard]] static int write_temporary_copy(struct vxc_file_pair *pair, int i, int directory,
+                                              const void *bytes, struct vxc_error *err)
 {
     char part[VXC_FILE_PAIR_NAME_MAX + 8];
     int rv;
@@ -129,7 +129,8 @@ static int write_temporary_copy(struct vxc_file_pair *pair, int i, int directory
 }
 
 /* Flushes the temporary file and renames it to its final name. */
-static int publish_copy(struct vxc_file_pair *pair, int i, int directory, struct vxc_error *err)
+[[nodiscard]] static int publish_copy(struct vxc_file_pair *pair, int i, int directory,
+                                      struct vxc_error *err)
 {
     char part[VXC_FILE_PAIR_NAME_MAX + 8];
 
@@ -160,7 +161,8 @@ static int publish_copy(struct vxc_file_pair *pair, int i, int directory, struct
 
 /* Returns VXC_ENOSPC, with errno set, if a copy-on-write file system (btrfs after a snapshot, ZFS)
  * has no space. Other failures are fatal. */
-static int overwrite_copy(struct vxc_file_pair *pair, int i, const void *bytes, const char **step)
+[[nodiscard]] static int overwrite_copy(struct vxc_file_pair *pair, int i, const void *bytes,
+                                        const char **step)
 {
     *step = "write";
     if (vxc_disk_write(pair->fd[i], 0, bytes, pair->size) == 0) {
@@ -177,7 +179,7 @@ static int overwrite_copy(struct vxc_file_pair *pair, int i, const void *bytes, 
 
 /* A copy whose write ran out of space may be torn, so the next store begins with it, while the
  * other one is intact. */
-static int overwrite_both(struct vxc_file_pair *pair, const void *bytes)
+[[nodiscard]] static int overwrite_both(struct vxc_file_pair *pair, const void *bytes)
 {
     const int first = pair->torn;
     const char *step;
@@ -190,7 +192,8 @@ static int overwrite_both(struct vxc_file_pair *pair, const void *bytes)
     return rv;
 }
 
-static int sync_directory(const struct vxc_file_pair *pair, int directory, struct vxc_error *err)
+[[nodiscard]] static int sync_directory(const struct vxc_file_pair *pair, int directory,
+                                        struct vxc_error *err)
 {
     const int rv = vxc_disk_sync_directory(directory);
 
@@ -201,8 +204,9 @@ static int sync_directory(const struct vxc_file_pair *pair, int directory, struc
 
 /* Rewrites the other copy from the chosen one and flushes both, because the bytes that were read
  * may not be durable yet. */
-static int repair_other_copy(struct vxc_file_pair *pair, int directory,
-                             const struct loaded_copy copies[2], int chosen, struct vxc_error *err)
+[[nodiscard]] static int repair_other_copy(struct vxc_file_pair *pair, int directory,
+                                           const struct loaded_copy copies[2], int chosen,
+                                           struct vxc_error *err)
 {
     int other = 1 - chosen;
     int rv;

@@ -37,17 +37,18 @@ struct vxc_file_pair {
  * Unless `read_only`, both copies are equal and durable on return. Fails with VXC_ENOTFOUND if
  * neither exists, VXC_ECORRUPT (with file and offset), VXC_EIO, VXC_EREADONLY or the error of
  * `validate`. */
-int vxc_file_pair_open(struct vxc_file_pair *pair, int directory, const char *name, void *bytes,
-                       size_t size, bool read_only, vxc_file_pair_validate_cb validate, void *data,
-                       struct vxc_error *err);
+[[nodiscard]] int vxc_file_pair_open(struct vxc_file_pair *pair, int directory, const char *name,
+                                     void *bytes, size_t size, bool read_only,
+                                     vxc_file_pair_validate_cb validate, void *data,
+                                     struct vxc_error *err);
 
 /* Creates both files with these bytes; durable on return. VXC_ENOSPC, VXC_EREADONLY, VXC_EIO. */
-int vxc_file_pair_create(struct vxc_file_pair *pair, int directory, const char *name,
-                         const void *bytes, size_t size, struct vxc_error *err);
+[[nodiscard]] int vxc_file_pair_create(struct vxc_file_pair *pair, int directory, const char *name,
+                                       const void *bytes, size_t size, struct vxc_error *err);
 
 /* Overwrites both copies; durable on return. VXC_ENOSPC: the copies hold the old bytes or the new
  * ones, and the next open may find either. */
-int vxc_file_pair_store(struct vxc_file_pair *pair, const void *bytes);
+[[nodiscard]] int vxc_file_pair_store(struct vxc_file_pair *pair, const void *bytes);
 
 void vxc_file_pair_close(struct vxc_file_pair *pair);
 

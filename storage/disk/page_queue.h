@@ -43,12 +43,13 @@ struct vxc_page_queue {
 typedef int (*vxc_page_queue_visit_cb)(void *data, uint64_t page, const uint8_t *note);
 
 /* Queues `count` pages. `note_at` is an offset in `notes`. VXC_ENOMEM. */
-int vxc_page_queue_add(struct vxc_page_queue *queue, uint64_t page, uint64_t count, size_t note_at);
+[[nodiscard]] int vxc_page_queue_add(struct vxc_page_queue *queue, uint64_t page, uint64_t count,
+                                     size_t note_at);
 /* Whether the caller should visit the queued pages before adding more, to stay within the available
  * memory and the process's budget (base/system/memory_usage.h). */
 bool vxc_page_queue_is_full(struct vxc_page_queue *queue);
-int vxc_page_queue_visit_sorted(struct vxc_page_queue *queue, void *data,
-                                vxc_page_queue_visit_cb on_visit);
+[[nodiscard]] int vxc_page_queue_visit_sorted(struct vxc_page_queue *queue, void *data,
+                                              vxc_page_queue_visit_cb on_visit);
 /* Whether the current request has read these pages as a gap between queued ranges. If so, the
  * caller uses them now, and their cost is refunded. */
 bool vxc_page_queue_take_if_just_read(struct vxc_page_queue *queue, uint64_t page, uint64_t count);

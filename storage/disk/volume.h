@@ -28,6 +28,6 @@ enum vxc_volume vxc_volume_of(int fd, char type[VXC_VOLUME_TYPE_SIZE]);
 
 /* Returns VXC_EUNSUPPORTED, with a remedy, if the file system is unsuitable for a new data
  * directory. */
-int vxc_volume_check(int fd, const char *path, struct vxc_error *err);
+[[nodiscard]] int vxc_volume_check(int fd, const char *path, struct vxc_error *err);
 
 #endif

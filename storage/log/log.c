@@ -24,8 +24,8 @@ struct base_validation_context {
 
 /* Validates one copy of the base record. A copy from another node or cluster fails the open,
  * because a repair must never change the log's owner. */
-static int validate_base_record_file(void *data, const void *bytes, size_t size, uint64_t *sequence,
-                                     struct vxc_error *err)
+[[nodiscard]] static int validate_base_record_file(void *data, const void *bytes, size_t size,
+                                                   uint64_t *sequence, struct vxc_error *err)
 {
     const struct vxc_log_options *o = ((struct base_validation_context *)data)->options;
     struct vxc_log_base_record record;
@@ -109,8 +109,8 @@ static void base_set(struct vxc_log *log, const struct vxc_log_base *base, uint8
 
 /* Durably stores `record` with a new base; the caller holds base_mutex. VXC_ENOMEM and VXC_ENOSPC
  * change nothing. */
-static int base_replace(struct vxc_log *log, const struct vxc_log_base *base,
-                        struct vxc_log_base_record record)
+[[nodiscard]] static int base_replace(struct vxc_log *log, const struct vxc_log_base *base,
+                                      struct vxc_log_base_record record)
 {
     uint8_t *configuration = log_copy_configuration(base);
     int rv;
@@ -135,7 +135,7 @@ int log_base_error(const struct vxc_log *log, int rv, struct vxc_error *err)
 }
 
 /* Without a base record, the log is new only if it also has no segments. */
-static int check_no_segments(struct vxc_log *log, struct vxc_error *err)
+[[nodiscard]] static int check_no_segments(struct vxc_log *log, struct vxc_error *err)
 {
     DIR *dir = opendir(log->path);
     struct dirent *entry;
@@ -157,8 +157,8 @@ static int check_no_segments(struct vxc_log *log, struct vxc_error *err)
     return rv;
 }
 
-static int base_create(struct vxc_log *log, const struct vxc_log_options *options,
-                       struct vxc_error *err)
+[[nodiscard]] static int base_create(struct vxc_log *log, const struct vxc_log_options *options,
+                                     struct vxc_error *err)
 {
     uint8_t bytes[VXC_LOG_BASE_SIZE];
     const struct vxc_clock *clock = vxc_clock_system();
@@ -185,8 +185,8 @@ static int base_create(struct vxc_log *log, const struct vxc_log_options *option
     return rv == 0 ? 0 : vxc_error_prefix(err, "%s", log->path);
 }
 
-static int base_open(struct vxc_log *log, const struct vxc_log_options *options,
-                     struct vxc_error *err)
+[[nodiscard]] static int base_open(struct vxc_log *log, const struct vxc_log_options *options,
+                                   struct vxc_error *err)
 {
     uint8_t bytes[VXC_LOG_BASE_SIZE];
     struct base_validation_context check = {options};
@@ -229,8 +229,8 @@ static int base_open(struct vxc_log *log, const struct vxc_log_options *options,
 
 /* A running node may recycle or remove segments while a read-only log reads them, which is not
  * corruption. Returns VXC_EBUSY if the node has dropped `segment`, and otherwise `rv`. */
-static int detect_concurrent_compaction(const struct vxc_log *log, uint64_t segment, int rv,
-                                        struct vxc_error *err)
+[[nodiscard]] static int detect_concurrent_compaction(const struct vxc_log *log, uint64_t segment,
+                                                      int rv, struct vxc_error *err)
 {
     const struct vxc_log_options any_owner = {0};
     struct base_validation_context check = {&any_owner};
@@ -254,7 +254,8 @@ static int detect_concurrent_compaction(const struct vxc_log *log, uint64_t segm
                          log->path);
 }
 
-static int classify_read_failure(const struct vxc_log *log, int rv, struct vxc_error *err)
+[[nodiscard]] static int classify_read_failure(const struct vxc_log *log, int rv,
+                                               struct vxc_error *err)
 {
     return rv == 0 ? 0 : detect_concurrent_compaction(log, log->record.first_segment, rv, err);
 }
@@ -322,7 +323,7 @@ static void log_free(struct vxc_log *log)
 }
 
 /* Prepares a recovered log for writing. */
-static int prepare_for_writing(struct vxc_log *log, struct vxc_error *err)
+[[nodiscard]] static int prepare_for_writing(struct vxc_log *log, struct vxc_error *err)
 {
     const struct log_segment *current = log_segment_current(log);
     int rv = 0;
@@ -348,8 +349,9 @@ static int prepare_for_writing(struct vxc_log *log, struct vxc_error *err)
     return rv;
 }
 
-static int try_open_log(const char *path, const struct vxc_log_options *options,
-                        struct vxc_log_device *device, struct vxc_log **out, struct vxc_error *err)
+[[nodiscard]] static int try_open_log(const char *path, const struct vxc_log_options *options,
+                                      struct vxc_log_device *device, struct vxc_log **out,
+                                      struct vxc_error *err)
 {
     struct vxc_log *log = log_create(path, options);
     int rv;

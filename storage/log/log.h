@@ -77,8 +77,8 @@ struct vxc_log_base {
 
 /* Opens and recovers the log, creating the directory `path` if it is absent (unless read_only).
  * VXC_ECORRUPT with file and offset, VXC_EFOREIGN, VXC_ENOSPC, VXC_EREADONLY, VXC_EIO. */
-int vxc_log_open(const char *path, const struct vxc_log_options *options, struct vxc_log **log,
-                 struct vxc_error *err);
+[[nodiscard]] int vxc_log_open(const char *path, const struct vxc_log_options *options,
+                               struct vxc_log **log, struct vxc_error *err);
 
 /* Waits for pending writes, writes a final marker and frees the log. Accepts NULL. */
 void vxc_log_close(struct vxc_log *log);
@@ -100,12 +100,12 @@ uint16_t vxc_log_type(const struct vxc_log *log, uint64_t index);
 /* Copies entry last_index + 1 into the open unit, without writing it yet. VXC_ENOSPC and VXC_ENOMEM
  * leave the log unchanged. VXC_EINVAL: wrong index, decreasing term or unknown type; VXC_ETOOBIG:
  * over VXC_ENTRY_SIZE_MAX. */
-int vxc_log_append(struct vxc_log *log, uint64_t index, uint64_t term, uint16_t type,
-                   struct vxc_slice payload);
+[[nodiscard]] int vxc_log_append(struct vxc_log *log, uint64_t index, uint64_t term, uint16_t type,
+                                 struct vxc_slice payload);
 
 /* Starts writing the appended entries. If too many writes are in flight, vxc_log_poll() starts it
  * later. Called once per turn. */
-int vxc_log_flush(struct vxc_log *log);
+[[nodiscard]] int vxc_log_flush(struct vxc_log *log);
 
 /* Whether flushed entries wait for disk space, and no write is in flight. This can begin after a
  * flush that succeeded: when earlier writes complete, or when the next segment cannot be
@@ -134,8 +134,8 @@ void vxc_log_skip_durability_marker(struct vxc_log *log, uint64_t index);
 /* Gets an entry from memory, or once released, from disk with a CRC check. VXC_ENOTFOUND outside
  * first..last, VXC_ECORRUPT with file and offset. A read-only log returns VXC_EBUSY, also from
  * open, if a running node has dropped a segment that it needs. */
-int vxc_log_get(struct vxc_log *log, uint64_t index, struct vxc_log_entry *entry,
-                struct vxc_error *err);
+[[nodiscard]] int vxc_log_get(struct vxc_log *log, uint64_t index, struct vxc_log_entry *entry,
+                              struct vxc_error *err);
 
 /* Whether vxc_log_get() can return this entry without waiting for the disk. If not, it is read in
  * the background with the entries after it, and vxc_log_fd() becomes readable when that is done.
@@ -149,18 +149,18 @@ uint64_t vxc_log_memory_bytes(const struct vxc_log *log);
 
 /* Removes the entries from `index` on (a follower's conflicting tail), after waiting for writes in
  * flight. VXC_EINVAL at or below the base; VXC_ENOSPC leaves the log unchanged. */
-int vxc_log_truncate(struct vxc_log *log, uint64_t index, struct vxc_error *err);
+[[nodiscard]] int vxc_log_truncate(struct vxc_log *log, uint64_t index, struct vxc_error *err);
 
 /* Starts recording, in the background, that the flushed state covers `base`, which must be a
  * durable entry at or above the old base (else VXC_EINVAL). Its configuration is copied. Needs no
  * disk space, except on a copy-on-write file system. One compaction runs at a time. */
-int vxc_log_begin_compaction(struct vxc_log *log, const struct vxc_log_base *base,
-                             uint64_t trailing_bytes, struct vxc_error *err);
+[[nodiscard]] int vxc_log_begin_compaction(struct vxc_log *log, const struct vxc_log_base *base,
+                                           uint64_t trailing_bytes, struct vxc_error *err);
 bool vxc_log_is_compacting(const struct vxc_log *log);
 /* Once the record is durable, moves the base and drops whole segments at or below it, keeping at
  * most trailing_bytes of them. Without `wait`, returns VXC_EBUSY until then; vxc_log_fd() signals
  * the completion. VXC_ENOSPC and VXC_ENOMEM abort the compaction and leave the log unchanged. */
-int vxc_log_finish_compaction(struct vxc_log *log, bool wait, struct vxc_error *err);
+[[nodiscard]] int vxc_log_finish_compaction(struct vxc_log *log, bool wait, struct vxc_error *err);
 
 /* Bytes of segments below `base_index` that a compaction must retain (its trailing_bytes) to keep
  * the entries from `from_index` on. */
@@ -175,7 +175,8 @@ uint64_t vxc_log_expire_dropped_segments(struct vxc_log *log, uint64_t bytes_max
 
 /* Durably empties the log, so that it starts after `base` (an installed snapshot). After VXC_ENOSPC
  * or VXC_ENOMEM, close the log; its files still hold what was durable before. */
-int vxc_log_reset(struct vxc_log *log, const struct vxc_log_base *base, struct vxc_error *err);
+[[nodiscard]] int vxc_log_reset(struct vxc_log *log, const struct vxc_log_base *base,
+                                struct vxc_error *err);
 
 /* Whether an entry of this size would have to wait for a segment that is being prepared. If so,
  * append it later: the preparation may find no space, which would leave the entry stuck. */

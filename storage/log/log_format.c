@@ -72,8 +72,8 @@ static void header_set_crc(uint8_t *out, size_t size)
     vxc_store_u32(out + AT_CRC, vxc_crc32(0, out + AT_VERSION, size - AT_VERSION));
 }
 
-static int header_check(struct vxc_slice bytes, size_t size, const uint8_t magic[8],
-                        const char *what, struct vxc_error *err)
+[[nodiscard]] static int header_check(struct vxc_slice bytes, size_t size, const uint8_t magic[8],
+                                      const char *what, struct vxc_error *err)
 {
     uint16_t version;
 

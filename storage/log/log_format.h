@@ -104,18 +104,19 @@ struct vxc_log_unit_corruption {
 };
 
 void vxc_log_base_encode(const struct vxc_log_base_record *record, uint8_t out[VXC_LOG_BASE_SIZE]);
-int vxc_log_base_decode(struct vxc_slice bytes, struct vxc_log_base_record *record,
-                        struct vxc_error *err);
+[[nodiscard]] int vxc_log_base_decode(struct vxc_slice bytes, struct vxc_log_base_record *record,
+                                      struct vxc_error *err);
 
 void vxc_log_segment_encode(const struct vxc_log_segment_header *header,
                             uint8_t out[VXC_LOG_BLOCK_SIZE]);
-int vxc_log_segment_decode(struct vxc_slice bytes, struct vxc_log_segment_header *header,
-                           struct vxc_error *err);
+[[nodiscard]] int vxc_log_segment_decode(struct vxc_slice bytes,
+                                         struct vxc_log_segment_header *header,
+                                         struct vxc_error *err);
 
 void vxc_log_unit_encode(const struct vxc_log_unit_header *header,
                          uint8_t out[VXC_LOG_UNIT_HEADER_SIZE]);
-int vxc_log_unit_decode(struct vxc_slice bytes, struct vxc_log_unit_header *header,
-                        struct vxc_log_unit_corruption *fault);
+[[nodiscard]] int vxc_log_unit_decode(struct vxc_slice bytes, struct vxc_log_unit_header *header,
+                                      struct vxc_log_unit_corruption *fault);
 
 /* Encoded size of a record with this payload, including padding. */
 uint32_t vxc_log_record_size(size_t payload_size);
@@ -130,17 +131,18 @@ uint32_t vxc_log_record_crc(const uint8_t *record);
 
 /* Decodes the record at the start of `bytes`, and sets *size to its encoded size. The caller checks
  * index, chain and term. */
-int vxc_log_record_decode(struct vxc_slice bytes, struct vxc_log_record *record, uint32_t *size,
-                          struct vxc_error *err);
+[[nodiscard]] int vxc_log_record_decode(struct vxc_slice bytes, struct vxc_log_record *record,
+                                        uint32_t *size, struct vxc_error *err);
 
 /* Verifies a unit whose header was decoded: the records are intact, consecutive and chained, terms
  * never decrease, and count, size and last CRC match the header. On success, *last_term and
  * *last_chain are those of the last record (of the header if there is none). `visit` is called for
  * each record in order. `visit` and `fault` may be NULL. */
 typedef void (*vxc_log_record_cb)(void *data, const struct vxc_log_record *record, uint32_t offset);
-int vxc_log_unit_check(struct vxc_slice unit, const struct vxc_log_unit_header *header,
-                       uint64_t *last_term, uint32_t *last_chain, vxc_log_record_cb visit,
-                       void *data, struct vxc_log_unit_corruption *fault);
+[[nodiscard]] int vxc_log_unit_check(struct vxc_slice unit,
+                                     const struct vxc_log_unit_header *header, uint64_t *last_term,
+                                     uint32_t *last_chain, vxc_log_record_cb visit, void *data,
+                                     struct vxc_log_unit_corruption *fault);
 
 void vxc_log_segment_name(uint64_t number, uint64_t first_index,
                           char out[VXC_LOG_SEGMENT_NAME_SIZE]);

@@ -9,7 +9,7 @@
 
 enum { CAPACITY_FIRST = 16 };
 
-static int reserve(void **items, size_t count, size_t *capacity, size_t item_size)
+[[nodiscard]] static int reserve(void **items, size_t count, size_t *capacity, size_t item_size)
 {
     const size_t new_capacity = count < CAPACITY_FIRST ? CAPACITY_FIRST : 2 * (count - 1);
     void *grown;

@@ -39,10 +39,11 @@ struct vxc_log_index {
 void vxc_log_index_deinit(struct vxc_log_index *ix);
 
 /* Adds the next entry. VXC_ENOMEM leaves the index unchanged. */
-int vxc_log_index_add(struct vxc_log_index *ix, uint64_t index, uint64_t term, uint16_t type);
+[[nodiscard]] int vxc_log_index_add(struct vxc_log_index *ix, uint64_t index, uint64_t term,
+                                    uint16_t type);
 
 /* Reserves memory for `count` more locations; without its location, an entry cannot be read. */
-int vxc_log_index_reserve_locations(struct vxc_log_index *ix, size_t count);
+[[nodiscard]] int vxc_log_index_reserve_locations(struct vxc_log_index *ix, size_t count);
 
 /* Records the location of a unit with entries, if one is due. Its memory must be reserved. */
 void vxc_log_index_add_location(struct vxc_log_index *ix, uint64_t index, uint64_t segment,

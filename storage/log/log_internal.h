@@ -215,9 +215,11 @@ struct vxc_log {
 
 /* ---- log_unit.c ---- */
 /* Appends a unit with space for `size` bytes after its header to the ring. VXC_ENOMEM. */
-int log_unit_begin(struct vxc_log *log, uint16_t kind, size_t size, struct log_unit **unit);
+[[nodiscard]] int log_unit_begin(struct vxc_log *log, uint16_t kind, size_t size,
+                                 struct log_unit **unit);
 /* Sets *fits if one more record of `size` bytes fits, and reserves its offset slot. VXC_ENOMEM. */
-int log_unit_reserve(const struct vxc_log *log, struct log_unit *unit, uint32_t size, bool *fits);
+[[nodiscard]] int log_unit_reserve(const struct vxc_log *log, struct log_unit *unit, uint32_t size,
+                                   bool *fits);
 void log_unit_append_record(struct log_unit *unit, const struct vxc_log_record *record,
                             uint32_t *crc);
 /* The CRC of the unit's last record; 0 if it has none. */
@@ -268,7 +270,7 @@ bool log_job_finish(struct vxc_log *log, int rv, int errnum, bool *failed, const
 
 /* ---- log_growth.c ---- */
 /* VXC_ENOSPC if a new log could not even grow to one segment of the full size. */
-int log_growth_check_space(const struct vxc_log *log, struct vxc_error *err);
+[[nodiscard]] int log_growth_check_space(const struct vxc_log *log, struct vxc_error *err);
 /* Initializes the sizes from the recovered segments. */
 void log_growth_init_from_segments(struct vxc_log *log);
 /* Called when a spare of `size` bytes replaces the current segment. */
@@ -282,14 +284,14 @@ bool log_growth_may_retry(const struct vxc_log *log);
  * better one. */
 void log_spare_maintain(struct vxc_log *log);
 /* Prepares the spare on the calling thread. */
-int log_spare_prepare_now(struct vxc_log *log, struct vxc_error *err);
+[[nodiscard]] int log_spare_prepare_now(struct vxc_log *log, struct vxc_error *err);
 /* Takes ownership of a dropped segment, and recycles or removes it. */
 void log_spare_recycle_or_remove(struct vxc_log *log, struct log_segment *segment);
 void log_spare_close(struct vxc_log *log);
 /* Disposes of a segment's file while the log opens or closes. The file replaces a missing or
  * smaller spare, because a full disk may not return freed space; otherwise it is unlinked. Returns
  * 0, or -1 with errno. */
-int log_spare_adopt_or_unlink_file(const struct vxc_log *log, const char *name);
+[[nodiscard]] int log_spare_adopt_or_unlink_file(const struct vxc_log *log, const char *name);
 void log_spare_deinit(struct vxc_log *log); /* also removes the dropped segments */
 
 /* ---- log_write.c ---- */
@@ -306,11 +308,11 @@ void log_unit_discard_unissued(struct vxc_log *log);
 void log_submit_waiting_units(struct vxc_log *log);
 
 /* ---- log_read.c ---- */
-int log_read_entry(struct vxc_log *log, uint64_t index, struct vxc_log_entry *entry,
-                   struct vxc_error *err);
+[[nodiscard]] int log_read_entry(struct vxc_log *log, uint64_t index, struct vxc_log_entry *entry,
+                                 struct vxc_error *err);
 /* The CRC of the record of entry `index`, from first_index - 1 to last_index. */
-int log_read_record_crc(struct vxc_log *log, uint64_t index, uint32_t *chain,
-                        struct vxc_error *err);
+[[nodiscard]] int log_read_record_crc(struct vxc_log *log, uint64_t index, uint32_t *chain,
+                                      struct vxc_error *err);
 void log_read_reset(struct vxc_log *log); /* invalidates all read windows */
 /* Invalidates the read window from `offset` on, because a unit was written there. */
 void log_read_invalidate_from(struct vxc_log *log, uint64_t segment, uint64_t offset);
@@ -326,20 +328,20 @@ void log_background_read_expire(struct vxc_log *log, uint64_t now_ms);
 void log_background_read_deinit(struct vxc_log *log);
 
 /* ---- log_recover.c ---- */
-int log_recover(struct vxc_log *log, struct vxc_error *err);
+[[nodiscard]] int log_recover(struct vxc_log *log, struct vxc_error *err);
 
 /* ---- log.c ---- */
-int log_check_new_base(const struct vxc_log *log, const struct vxc_log_base *base,
-                       struct vxc_error *err);
+[[nodiscard]] int log_check_new_base(const struct vxc_log *log, const struct vxc_log_base *base,
+                                     struct vxc_error *err);
 /* NULL = out of memory. */
 uint8_t *log_copy_configuration(const struct vxc_log_base *base);
 void log_record_set_base(struct vxc_log_base_record *record, const struct vxc_log_base *base);
-int log_base_error(const struct vxc_log *log, int rv, struct vxc_error *err);
+[[nodiscard]] int log_base_error(const struct vxc_log *log, int rv, struct vxc_error *err);
 /* Stores `record` with the next sequence number and makes it log->record. The caller holds
  * base_mutex. VXC_ENOSPC changes only the sequence number. */
-int log_base_store(struct vxc_log *log, struct vxc_log_base_record record);
+[[nodiscard]] int log_base_store(struct vxc_log *log, struct vxc_log_base_record record);
 /* Like log_base_store(), for use while the log is being opened. Sets *err. */
-int log_base_store_at_open(struct vxc_log *log, struct vxc_log_base_record record,
-                           struct vxc_error *err);
+[[nodiscard]] int log_base_store_at_open(struct vxc_log *log, struct vxc_log_base_record record,
+                                         struct vxc_error *err);
 
 #endif

@@ -145,7 +145,7 @@ static void threaded_free(struct vxc_log_device *device)
     vxc_free(t);
 }
 
-static int threaded_create(struct vxc_log_device **device)
+[[nodiscard]] static int threaded_create(struct vxc_log_device **device)
 {
     struct thread_device *t = vxc_calloc(1, sizeof *t);
 

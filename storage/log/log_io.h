@@ -40,18 +40,18 @@ struct vxc_log_device {
 
 /* VXC_EUNSUPPORTED if VXC_LOG_IO_URING is requested and the kernel or a filter forbids it.
  * VXC_LOG_IO_AUTO falls back to the thread. */
-int vxc_log_device_create(enum vxc_log_io kind, struct vxc_log_device **device,
-                          struct vxc_error *err);
+[[nodiscard]] int vxc_log_device_create(enum vxc_log_io kind, struct vxc_log_device **device,
+                                        struct vxc_error *err);
 
 /* For device implementations: the constructor of the io_uring device (VXC_EUNSUPPORTED,
  * VXC_ENOMEM), and a default `wait` function. */
-int vxc_log_io_uring_create(struct vxc_log_device **device);
+[[nodiscard]] int vxc_log_io_uring_create(struct vxc_log_device **device);
 void vxc_log_device_await_event(struct vxc_log_device *device);
 
 /* Like vxc_log_open(), but on the caller's device (taken on success; NULL = use options->io). A
  * device without event_fd runs all jobs inline, so that the simulator has no threads. */
-int vxc_log_open_on_device(const char *path, const struct vxc_log_options *options,
-                           struct vxc_log_device *device, struct vxc_log **log,
-                           struct vxc_error *err);
+[[nodiscard]] int vxc_log_open_on_device(const char *path, const struct vxc_log_options *options,
+                                         struct vxc_log_device *device, struct vxc_log **log,
+                                         struct vxc_error *err);
 
 #endif

@@ -34,8 +34,8 @@ static bool is_locked(int fd)
     return fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
 }
 
-static int await_writes_to_file(int dir_fd, const char *name, void *data,
-                                vxc_log_pending_cb *on_wait)
+[[nodiscard]] static int await_writes_to_file(int dir_fd, const char *name, void *data,
+                                              vxc_log_pending_cb *on_wait)
 {
     const int fd = openat(dir_fd, name, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     int rv = 0;
@@ -61,7 +61,7 @@ static bool is_segment(const char *name)
     return strcmp(name, LOG_SPARE_NAME) == 0 || vxc_log_segment_parse(name, &number, &first_index);
 }
 
-static int listing_failed(const char *path, struct vxc_error *err)
+[[nodiscard]] static int listing_failed(const char *path, struct vxc_error *err)
 {
     return vxc_error_set(err, vxc_error_from_errno(errno), "%s: %s", path, strerror(errno));
 }

@@ -11,7 +11,7 @@
 #include "base/error.h"
 
 /* vxc_disk_open_direct() for a descriptor that will be passed to the log's device. */
-int vxc_log_open_for_device(int dir_fd, const char *name, int flags, int *fd);
+[[nodiscard]] int vxc_log_open_for_device(int dir_fd, const char *name, int flags, int *fd);
 
 /* Called repeatedly during a wait, with the name of the segment. `report` is true once, when the
  * wait has become long enough to be logged. Returns false to cancel the wait. */
@@ -20,7 +20,7 @@ typedef bool vxc_log_pending_cb(void *data, const char *name, bool report);
 /* Waits until no earlier process can write to the log in the directory `path`, which need not
  * exist. Call it with the data directory lock, before opening the log. Modifies nothing.
  * VXC_ECANCELED, or the error from opening a file. */
-int vxc_log_await_writes_of_dead_process(const char *path, struct vxc_error *err, void *data,
-                                         vxc_log_pending_cb *on_wait);
+[[nodiscard]] int vxc_log_await_writes_of_dead_process(const char *path, struct vxc_error *err,
+                                                       void *data, vxc_log_pending_cb *on_wait);
 
 #endif

@@ -58,8 +58,8 @@ static struct log_segment *segment_by_number(const struct vxc_log *log, uint64_t
                                                                   : log->segments[number - first];
 }
 
-static int open_segment(struct vxc_log *log, const struct log_segment *segment,
-                        struct vxc_error *err)
+[[nodiscard]] static int open_segment(struct vxc_log *log, const struct log_segment *segment,
+                                      struct vxc_error *err)
 {
     struct log_reader *r = &log->reader;
     int rv;
@@ -82,8 +82,8 @@ static int open_segment(struct vxc_log *log, const struct log_segment *segment,
 }
 
 /* Ensures that the window holds [offset, offset + size) of the segment. */
-static int fill_read_buffer(struct vxc_log *log, const struct log_segment *segment, uint64_t offset,
-                            size_t size, struct vxc_error *err)
+[[nodiscard]] static int fill_read_buffer(struct vxc_log *log, const struct log_segment *segment,
+                                          uint64_t offset, size_t size, struct vxc_error *err)
 {
     struct log_reader *r = &log->reader;
     size_t wanted =
@@ -122,7 +122,7 @@ static int fill_read_buffer(struct vxc_log *log, const struct log_segment *segme
 }
 
 /* Scans from the nearest location to the live unit that holds entry `index`. */
-static int seek_unit(struct vxc_log *log, uint64_t index, struct vxc_error *err)
+[[nodiscard]] static int seek_unit(struct vxc_log *log, uint64_t index, struct vxc_error *err)
 {
     struct log_reader *r = &log->reader;
     const struct vxc_log_location *location = vxc_log_index_find_location(&log->index, index);
@@ -178,8 +178,8 @@ static int seek_unit(struct vxc_log *log, uint64_t index, struct vxc_error *err)
                          log->path, index);
 }
 
-static int read_record(struct vxc_log *log, uint64_t index, struct vxc_log_record *record,
-                       struct vxc_error *err)
+[[nodiscard]] static int read_record(struct vxc_log *log, uint64_t index,
+                                     struct vxc_log_record *record, struct vxc_error *err)
 {
     struct log_reader *r = &log->reader;
     const uint8_t *unit;

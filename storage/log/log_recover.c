@@ -83,7 +83,7 @@ static int compare_segment_files(const void *a, const void *b)
     return x->number < y->number ? -1 : x->number > y->number;
 }
 
-static int add_file(struct recovery_scan *s, const char *name)
+[[nodiscard]] static int add_file(struct recovery_scan *s, const char *name)
 {
     struct segment_file f;
 
@@ -116,7 +116,7 @@ static int add_file(struct recovery_scan *s, const char *name)
     return 0;
 }
 
-static int list_files(struct recovery_scan *s)
+[[nodiscard]] static int list_files(struct recovery_scan *s)
 {
     struct vxc_log *log = s->log;
     int fd = openat(log->dir_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -147,7 +147,7 @@ static int list_files(struct recovery_scan *s)
 }
 
 /* Each segment from first_segment to head_segment must exist exactly once. */
-static int check_no_segment_missing(struct recovery_scan *s)
+[[nodiscard]] static int check_no_segment_missing(struct recovery_scan *s)
 {
     const struct vxc_log_base_record *record = &s->log->record;
     uint64_t expected = record->first_segment;
@@ -174,8 +174,9 @@ static int check_no_segment_missing(struct recovery_scan *s)
 /* ---- reading ---- */
 
 /* Ensures that the window holds [offset, offset + size). VXC_EIO, VXC_ENOMEM. */
-static int fill_read_buffer(struct recovery_scan *s, const struct log_segment *segment,
-                            uint64_t offset, uint64_t size)
+[[nodiscard]] static int fill_read_buffer(struct recovery_scan *s,
+                                          const struct log_segment *segment, uint64_t offset,
+                                          uint64_t size)
 {
     uint64_t wanted = size > LOG_SCAN_WINDOW ? size : LOG_SCAN_WINDOW;
     int rv;
@@ -215,8 +216,9 @@ static const uint8_t *read_buffer_at(const struct recovery_scan *s, uint64_t off
 
 /* ---- segment headers ---- */
 
-static int check_segment_identity(struct recovery_scan *s, const struct log_segment *segment,
-                                  const struct vxc_log_identity *actual)
+[[nodiscard]] static int check_segment_identity(struct recovery_scan *s,
+                                                const struct log_segment *segment,
+                                                const struct vxc_log_identity *actual)
 {
     const struct vxc_log_identity *own = &s->log->identity;
 
@@ -233,7 +235,7 @@ static int check_segment_identity(struct recovery_scan *s, const struct log_segm
 
 /* Keeps the window if file i is already open, because check_next_segment_continues() has read its
  * start. */
-static int open_file(struct recovery_scan *s, size_t i)
+[[nodiscard]] static int open_file(struct recovery_scan *s, size_t i)
 {
     int rv;
 
@@ -256,7 +258,8 @@ static int open_file(struct recovery_scan *s, size_t i)
 
 /* Opens file i as `segment` and reads its header. *bad: the file is empty or its header is corrupt
  * (details in hole_err). Returned errors abort the recovery. */
-static int open_segment(struct recovery_scan *s, size_t i, struct log_segment *segment, bool *bad)
+[[nodiscard]] static int open_segment(struct recovery_scan *s, size_t i,
+                                      struct log_segment *segment, bool *bad)
 {
     struct vxc_log *log = s->log;
     struct stat st;
@@ -369,8 +372,8 @@ static void set_missing_unit_error(struct recovery_scan *s, uint64_t offset, con
 }
 
 /* Adds the unit at `offset` to the log. *bad: it is not a valid next unit (details in hole_err). */
-static int recover_unit(struct recovery_scan *s, struct log_segment *segment, uint64_t offset,
-                        bool *bad)
+[[nodiscard]] static int recover_unit(struct recovery_scan *s, struct log_segment *segment,
+                                      uint64_t offset, bool *bad)
 {
     struct vxc_log *log = s->log;
     struct vxc_log_unit_header h;
@@ -439,8 +442,9 @@ static int recover_unit(struct recovery_scan *s, struct log_segment *segment, ui
 
 /* Checks every block from `offset` on for a valid unit header of this segment, and updates
  * max_durable_sequence and *torn_end. */
-static int search_unit_headers(struct recovery_scan *s, const struct log_segment *segment,
-                               uint64_t offset, uint64_t *torn_end)
+[[nodiscard]] static int search_unit_headers(struct recovery_scan *s,
+                                             const struct log_segment *segment, uint64_t offset,
+                                             uint64_t *torn_end)
 {
     uint64_t o = vxc_disk_next_data(s->fd, offset, segment->size);
 
@@ -468,8 +472,9 @@ static int search_unit_headers(struct recovery_scan *s, const struct log_segment
 }
 
 /* The missing unit, or the bad segment header, is corruption if it was once durable. */
-static int fail_if_missing_unit_was_durable(struct recovery_scan *s,
-                                            const struct log_segment *segment, bool header_bad)
+[[nodiscard]] static int fail_if_missing_unit_was_durable(struct recovery_scan *s,
+                                                          const struct log_segment *segment,
+                                                          bool header_bad)
 {
     bool is_corrupt = s->max_durable_sequence >= s->sequence ||
                       (header_bad && segment->number <= s->log->record.head_segment);
@@ -486,8 +491,9 @@ static int fail_if_missing_unit_was_durable(struct recovery_scan *s,
 
 /* Searches the rest of segment `i` and all later files for unit headers, to distinguish a torn tail
  * from corruption. */
-static int search_beyond_missing_unit(struct recovery_scan *s, size_t i,
-                                      const struct log_segment *segment, bool header_bad)
+[[nodiscard]] static int search_beyond_missing_unit(struct recovery_scan *s, size_t i,
+                                                    const struct log_segment *segment,
+                                                    bool header_bad)
 {
     struct log_segment later;
     bool bad;
@@ -515,7 +521,8 @@ static int search_beyond_missing_unit(struct recovery_scan *s, size_t i,
 /* ---- the scan ---- */
 
 /* Sets *continues if segment i + 1 starts with the next expected sequence number. */
-static int check_next_segment_continues(struct recovery_scan *s, size_t i, bool *continues)
+[[nodiscard]] static int check_next_segment_continues(struct recovery_scan *s, size_t i,
+                                                      bool *continues)
 {
     struct log_segment next;
     struct vxc_error hole_err = s->hole_err;
@@ -548,7 +555,7 @@ static bool was_missing_unit_written_since(struct recovery_scan *s, size_t i,
            recover_unit(s, segment, segment->offset, &bad) == 0 && !bad;
 }
 
-static int scan_segment(struct recovery_scan *s, size_t i, bool *end)
+[[nodiscard]] static int scan_segment(struct recovery_scan *s, size_t i, bool *end)
 {
     struct vxc_log *log = s->log;
     struct log_segment *segment = log_segment_add(log);
@@ -604,15 +611,16 @@ static int scan_segment(struct recovery_scan *s, size_t i, bool *end)
 
 /* ---- erasing a torn tail ---- */
 
-static int io_error(struct recovery_scan *s, const char *name, const char *step, int rv)
+[[nodiscard]] static int io_error(struct recovery_scan *s, const char *name, const char *step,
+                                  int rv)
 {
     return vxc_error_set(s->err, rv, "%s/%s: %s: %s", s->log->path, name, step, strerror(errno));
 }
 
 /* Zeroes the given range and flushes the segment: the scan may have read cached data that a power
  * failure would lose. */
-static int zero_range_and_flush(struct recovery_scan *s, const char *name, uint64_t zero_from,
-                                uint64_t zero_to)
+[[nodiscard]] static int zero_range_and_flush(struct recovery_scan *s, const char *name,
+                                              uint64_t zero_from, uint64_t zero_to)
 {
     int fd;
     int rv = vxc_disk_open_direct(s->log->dir_fd, name, O_RDWR, &fd);
@@ -634,7 +642,7 @@ static int zero_range_and_flush(struct recovery_scan *s, const char *name, uint6
 }
 
 /* Removes all but the first `keep` segments: first from the base record, then from the disk. */
-static int remove_torn_segments(struct recovery_scan *s, size_t keep)
+[[nodiscard]] static int remove_torn_segments(struct recovery_scan *s, size_t keep)
 {
     struct vxc_log *log = s->log;
     struct vxc_log_base_record record = log->record;
@@ -664,7 +672,7 @@ static int remove_torn_segments(struct recovery_scan *s, size_t keep)
     return 0;
 }
 
-static int erase_torn_tail(struct recovery_scan *s)
+[[nodiscard]] static int erase_torn_tail(struct recovery_scan *s)
 {
     struct vxc_log *log = s->log;
     bool header_bad = s->file_count > 0 && s->hole_offset == 0;
@@ -691,7 +699,7 @@ static int erase_torn_tail(struct recovery_scan *s)
 }
 
 /* Opens the last segment for appending. */
-static int open_last_segment(struct recovery_scan *s)
+[[nodiscard]] static int open_last_segment(struct recovery_scan *s)
 {
     struct vxc_log *log = s->log;
     struct log_segment *segment = log_segment_current(log);
@@ -710,7 +718,7 @@ static int open_last_segment(struct recovery_scan *s)
 
 /* ---- checking the log against its base ---- */
 
-static int check_log_matches_base(struct recovery_scan *s)
+[[nodiscard]] static int check_log_matches_base(struct recovery_scan *s)
 {
     const struct vxc_log *log = s->log;
     const struct vxc_log_base_record *record = &log->record;
@@ -737,7 +745,7 @@ static int check_log_matches_base(struct recovery_scan *s)
     return 0;
 }
 
-static int recover(struct recovery_scan *s)
+[[nodiscard]] static int recover(struct recovery_scan *s)
 {
     struct vxc_log *log = s->log;
     bool end = false;
@@ -782,8 +790,8 @@ static uint64_t first_needed_segment(const struct recovery_scan *s)
 }
 
 /* Rebuilds the in-memory log with one scan. Sets *needed_segment even on failure. */
-static int scan_log(struct vxc_log *log, bool may_write, uint64_t *needed_segment,
-                    struct vxc_error *err)
+[[nodiscard]] static int scan_log(struct vxc_log *log, bool may_write, uint64_t *needed_segment,
+                                  struct vxc_error *err)
 {
     struct recovery_scan s = {.log = log,
                               .err = err,

@@ -47,7 +47,7 @@ bool log_segment_is_out_of_space(const struct vxc_log *log)
 
 /* ---- activation ---- */
 
-static int write_header_and_rename(struct log_segment *segment, const char **step)
+[[nodiscard]] static int write_header_and_rename(struct log_segment *segment, const char **step)
 {
     struct vxc_log *log = segment->log;
     uint8_t *block = vxc_disk_buffer_alloc(VXC_LOG_BLOCK_SIZE);
@@ -77,7 +77,7 @@ static int write_header_and_rename(struct log_segment *segment, const char **ste
 }
 
 /* Any step may run out of space; a retry resumes after the rename if that succeeded. */
-static int activate_segment_file(struct log_segment *segment, const char **step)
+[[nodiscard]] static int activate_segment_file(struct log_segment *segment, const char **step)
 {
     struct vxc_log *log = segment->log;
     struct vxc_log_base_record record;

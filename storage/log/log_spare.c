@@ -50,8 +50,8 @@ static bool is_dropped_segment_file(const struct spare_prepare_job *p, int fd, u
 
 /* Keeps the contents of a dropped segment and erases anything else: release 0.1.0 writes units
  * before the rename, so it can leave some with the next segment's number. */
-static int erase_unless_recycled(const struct spare_prepare_job *p, struct log_spare_segment *spare,
-                                 uint64_t size)
+[[nodiscard]] static int erase_unless_recycled(const struct spare_prepare_job *p,
+                                               struct log_spare_segment *spare, uint64_t size)
 {
     uint8_t *bytes = vxc_disk_buffer_alloc(LOG_READ_WINDOW);
     uint64_t at;
@@ -76,7 +76,7 @@ static int erase_unless_recycled(const struct spare_prepare_job *p, struct log_s
 }
 
 /* Allocates the file's blocks up to `size`. The file is currently `kept` bytes long. */
-static int allocate(struct log_spare_segment *spare, uint64_t kept, uint64_t size)
+[[nodiscard]] static int allocate(struct log_spare_segment *spare, uint64_t kept, uint64_t size)
 {
     const uint64_t written = spare->recycled ? kept : 0;
     bool reserved = true;
@@ -98,7 +98,8 @@ static int allocate(struct log_spare_segment *spare, uint64_t kept, uint64_t siz
     return rv == 0 && fsync(spare->fd) != 0 ? vxc_error_from_errno(errno) : rv;
 }
 
-static int prepare_file(const struct spare_prepare_job *p, struct log_spare_segment *spare)
+[[nodiscard]] static int prepare_file(const struct spare_prepare_job *p,
+                                      struct log_spare_segment *spare)
 {
     struct stat st;
     uint64_t kept;
@@ -140,7 +141,7 @@ static bool has_reader(int dir_fd, const char *name)
 }
 
 /* Renames a segment to "spare", or unlinks it if it is being read or the rename fails. */
-static int recycle(int dir_fd, const char *name)
+[[nodiscard]] static int recycle(int dir_fd, const char *name)
 {
     return !has_reader(dir_fd, name) && renameat(dir_fd, name, dir_fd, LOG_SPARE_NAME) == 0
                ? 0

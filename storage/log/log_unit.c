@@ -69,7 +69,7 @@ static void unit_release(struct vxc_log *log, struct log_unit *unit)
 }
 
 /* Doubles the ring if it is full. Positions stay valid, because they are taken modulo its size. */
-static int ring_reserve(struct vxc_log *log)
+[[nodiscard]] static int ring_reserve(struct vxc_log *log)
 {
     size_t size = log->units == NULL ? 0 : log->unit_mask + 1;
     size_t new_capacity = size == 0 ? RING_SIZE_FIRST : size * 2;

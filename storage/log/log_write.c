@@ -63,7 +63,8 @@ static struct log_unit *current_open_unit(const struct vxc_log *log)
     return unit->kind == VXC_LOG_UNIT_ENTRIES ? unit : NULL;
 }
 
-static int find_unit_for_record(struct vxc_log *log, uint32_t size, struct log_unit **found)
+[[nodiscard]] static int find_unit_for_record(struct vxc_log *log, uint32_t size,
+                                              struct log_unit **found)
 {
     struct log_unit *unit = current_open_unit(log);
     bool fits = false;

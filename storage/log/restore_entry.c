@@ -105,14 +105,15 @@ int vxc_restore_entry_decode(struct vxc_slice bytes, struct vxc_restore_entry *r
 
 /* ---- the file ---- */
 
-static int errno_error(struct vxc_error *err, const char *data_dir, const char *operation)
+[[nodiscard]] static int errno_error(struct vxc_error *err, const char *data_dir,
+                                     const char *operation)
 {
     return vxc_error_set(err, vxc_error_from_errno(errno), "%s/" VXC_RESTORE_ENTRY_FILE ": %s: %s",
                          data_dir, operation, strerror(errno));
 }
 
-static int write_file(int dir_fd, const char *data_dir, struct vxc_slice bytes,
-                      struct vxc_error *err)
+[[nodiscard]] static int write_file(int dir_fd, const char *data_dir, struct vxc_slice bytes,
+                                    struct vxc_error *err)
 {
     static const char part[] = VXC_RESTORE_ENTRY_FILE ".part";
     int fd = openat(dir_fd, part, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
@@ -157,8 +158,9 @@ int vxc_restore_entry_write(const char *data_dir, const struct vxc_restore_entry
 
 /* Reads the record of data directory `name`, relative to dir_fd. VXC_ENOTFOUND if it is missing or
  * invalid. */
-static int read_file(int dir_fd, const char *name, uint8_t bytes[VXC_RESTORE_ENTRY_SIZE_MAX + 1],
-                     struct vxc_restore_entry *restore)
+[[nodiscard]] static int read_file(int dir_fd, const char *name,
+                                   uint8_t bytes[VXC_RESTORE_ENTRY_SIZE_MAX + 1],
+                                   struct vxc_restore_entry *restore)
 {
     char path[PATH_MAX];
     ssize_t size;
@@ -280,8 +282,8 @@ static bool is_entry_unreplicated(const struct vxc_restore_entry *restore,
             (last == restore->index && vxc_log_term(log, last) == restore->term));
 }
 
-static int replace_entry(const char *data_dir, struct vxc_log *log,
-                         struct vxc_restore_entry *restore, struct vxc_error *err)
+[[nodiscard]] static int replace_entry(const char *data_dir, struct vxc_log *log,
+                                       struct vxc_restore_entry *restore, struct vxc_error *err)
 {
     int rv =
         vxc_log_last_index(log) < restore->index ? 0 : vxc_log_truncate(log, restore->index, err);
@@ -293,8 +295,9 @@ static int replace_entry(const char *data_dir, struct vxc_log *log,
 }
 
 /* If the log or the vote cannot be opened, the node's own startup reports it. */
-static int prepare_first_start(const char *data_dir, uint64_t node_id,
-                               struct vxc_restore_entry *restore, struct vxc_error *err)
+[[nodiscard]] static int prepare_first_start(const char *data_dir, uint64_t node_id,
+                                             struct vxc_restore_entry *restore,
+                                             struct vxc_error *err)
 {
     const struct vxc_log_options options =
         vxc_log_options_of_node(data_dir, node_id, VXC_LOG_IO_THREAD);

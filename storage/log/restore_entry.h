@@ -46,27 +46,32 @@ struct vxc_restore_entry {
 
 /* Appends the record to `out`. VXC_EINVAL if the entry is too large or cannot hold the token;
  * VXC_ENOMEM. */
-int vxc_restore_entry_encode(const struct vxc_restore_entry *restore, struct vxc_buffer *out);
+[[nodiscard]] int vxc_restore_entry_encode(const struct vxc_restore_entry *restore,
+                                           struct vxc_buffer *out);
 /* VXC_ECORRUPT, VXC_EVERSION. The entry points into `bytes`. */
-int vxc_restore_entry_decode(struct vxc_slice bytes, struct vxc_restore_entry *restore);
+[[nodiscard]] int vxc_restore_entry_decode(struct vxc_slice bytes,
+                                           struct vxc_restore_entry *restore);
 
 /* The first token for a restore at `wall_us`, given the highest known token. */
 uint64_t vxc_restore_entry_first_token(uint64_t wall_us, uint64_t known_token);
 
 /* Chooses the token and durably appends the entry, with the token at token_offset, to the log,
  * which must end just before it. Sets restore->token. VXC_ENOSPC, VXC_ENOMEM. */
-int vxc_restore_entry_append(const char *data_dir, struct vxc_log *log,
-                             struct vxc_restore_entry *restore, struct vxc_error *err);
+[[nodiscard]] int vxc_restore_entry_append(const char *data_dir, struct vxc_log *log,
+                                           struct vxc_restore_entry *restore,
+                                           struct vxc_error *err);
 
 /* Writes DATA/restored atomically. The caller must flush the directory. */
-int vxc_restore_entry_write(const char *data_dir, const struct vxc_restore_entry *restore,
-                            struct vxc_error *err);
+[[nodiscard]] int vxc_restore_entry_write(const char *data_dir,
+                                          const struct vxc_restore_entry *restore,
+                                          struct vxc_error *err);
 
 /* Index of the restore entry if no node has started in this data directory yet; otherwise 0. */
 uint64_t vxc_restore_entry_pending_index(const char *data_dir);
 
 /* Called on each start. On the first start after a restore, chooses the token again; otherwise does
  * nothing. */
-int vxc_restore_entry_on_node_start(const char *data_dir, uint64_t node_id, struct vxc_error *err);
+[[nodiscard]] int vxc_restore_entry_on_node_start(const char *data_dir, uint64_t node_id,
+                                                  struct vxc_error *err);
 
 #endif

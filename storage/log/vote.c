@@ -58,8 +58,8 @@ static void record_encode(const struct vote_record *r, uint8_t out[VOTE_SIZE])
     vxc_store_u32(out + AT_CRC, vxc_crc32(0, out + AT_VERSION, VOTE_SIZE - AT_VERSION));
 }
 
-static int record_decode(const uint8_t *bytes, uint64_t size, struct vote_record *r,
-                         struct vxc_error *err)
+[[nodiscard]] static int record_decode(const uint8_t *bytes, uint64_t size, struct vote_record *r,
+                                       struct vxc_error *err)
 {
     if (size != VOTE_SIZE) {
         return vxc_error_set(err, VXC_ECORRUPT,
@@ -163,7 +163,7 @@ free_file:
     return rv;
 }
 
-static int store_record(struct vxc_vote_file *file, struct vote_record record)
+[[nodiscard]] static int store_record(struct vxc_vote_file *file, struct vote_record record)
 {
     uint8_t bytes[VOTE_SIZE];
     int rv;

@@ -17,7 +17,7 @@
 
 enum { COPY_BYTES = 1024 * 1024 }; /* per write-back step */
 
-static int io_error(struct vxc_error *err, const char *action, const char *path)
+[[nodiscard]] static int io_error(struct vxc_error *err, const char *action, const char *path)
 {
     /* A file size limit is reported as a full disk. */
     int code = errno == EFBIG ? VXC_ENOSPC : vxc_error_from_errno(errno);
@@ -49,8 +49,8 @@ static const char *parent_of(const struct vxc_atomic_file *a, char copy[PATH_MAX
 
 /* ---- opening ---- */
 
-static int set_target_and_temp_paths(struct vxc_atomic_file *a, const char *target,
-                                     struct vxc_error *err)
+[[nodiscard]] static int set_target_and_temp_paths(struct vxc_atomic_file *a, const char *target,
+                                                   struct vxc_error *err)
 {
     a->target = vxc_strdup(target);
     a->part = vxc_format("%s" VXC_ATOMIC_FILE_SUFFIX, target);
@@ -58,13 +58,14 @@ static int set_target_and_temp_paths(struct vxc_atomic_file *a, const char *targ
                                                 : 0;
 }
 
-static int locked_by_other_writer_error(const struct vxc_atomic_file *a, struct vxc_error *err)
+[[nodiscard]] static int locked_by_other_writer_error(const struct vxc_atomic_file *a,
+                                                      struct vxc_error *err)
 {
     return vxc_error_set(err, VXC_ELOCKED, "%s: another snapshot save is writing this file",
                          a->part);
 }
 
-static int open_named_temp_file(struct vxc_atomic_file *a, struct vxc_error *err)
+[[nodiscard]] static int open_named_temp_file(struct vxc_atomic_file *a, struct vxc_error *err)
 {
     a->fd = vxc_fork_safe_open(AT_FDCWD, a->part, O_RDWR | O_CREAT | O_NOFOLLOW);
     if (a->fd < 0) {
@@ -91,7 +92,8 @@ int vxc_atomic_file_open(struct vxc_atomic_file *a, const char *path, struct vxc
 }
 
 /* Removes a leftover PATH.part, unless another save holds its lock. */
-static int remove_stale_temp_file(const struct vxc_atomic_file *a, struct vxc_error *err)
+[[nodiscard]] static int remove_stale_temp_file(const struct vxc_atomic_file *a,
+                                                struct vxc_error *err)
 {
     const int fd = open(a->part, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     int rv;
@@ -108,7 +110,8 @@ static int remove_stale_temp_file(const struct vxc_atomic_file *a, struct vxc_er
     return rv;
 }
 
-static int open_in_temporary_directory(struct vxc_atomic_file *a, struct vxc_error *err)
+[[nodiscard]] static int open_in_temporary_directory(struct vxc_atomic_file *a,
+                                                     struct vxc_error *err)
 {
     a->in_place = true;
     a->fd = vxc_unnamed_file_open_in_tmpdir();
@@ -194,7 +197,7 @@ static bool overwrite(int from, int to)
     return ftruncate(to, at) == 0 && fsync(to) == 0;
 }
 
-static int publish_in_place(struct vxc_atomic_file *a, struct vxc_error *err)
+[[nodiscard]] static int publish_in_place(struct vxc_atomic_file *a, struct vxc_error *err)
 {
     const int fd = vxc_fork_safe_open(AT_FDCWD, a->target, O_WRONLY);
     int rv = fd >= 0 && overwrite(a->fd, fd) ? 0 : io_error(err, "overwrite", a->path);
@@ -206,7 +209,7 @@ static int publish_in_place(struct vxc_atomic_file *a, struct vxc_error *err)
 }
 
 /* Links an unnamed file as PATH.part, because a link cannot replace the target directly. */
-static int link_temp_file(struct vxc_atomic_file *a, struct vxc_error *err)
+[[nodiscard]] static int link_temp_file(struct vxc_atomic_file *a, struct vxc_error *err)
 {
     if (vxc_unnamed_file_link(a->fd, AT_FDCWD, a->part) != 0) {
         return errno == EEXIST ? locked_by_other_writer_error(a, err)
@@ -216,8 +219,8 @@ static int link_temp_file(struct vxc_atomic_file *a, struct vxc_error *err)
     return 0;
 }
 
-static int rename_temp_file_to_target(struct vxc_atomic_file *a, int directory_fd,
-                                      const char *parent, struct vxc_error *err)
+[[nodiscard]] static int rename_temp_file_to_target(struct vxc_atomic_file *a, int directory_fd,
+                                                    const char *parent, struct vxc_error *err)
 {
     if (rename(a->part, a->target) != 0) {
         return errno == EBUSY ? publish_in_place(a, err) : io_error(err, "rename", a->part);

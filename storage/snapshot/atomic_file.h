@@ -34,21 +34,22 @@ struct vxc_atomic_file {
 /* Creates and locks the temporary file, truncating a stale one. Call vxc_atomic_file_close() even
  * after a failure. VXC_EINVAL: PATH exists and is not a regular file; VXC_ELOCKED: another process
  * is writing it. */
-int vxc_atomic_file_open(struct vxc_atomic_file *file, const char *path, struct vxc_error *err);
+[[nodiscard]] int vxc_atomic_file_open(struct vxc_atomic_file *file, const char *path,
+                                       struct vxc_error *err);
 /* Like vxc_atomic_file_open(), for a user-specified path (destination.h). A symbolic link is kept
  * and its target replaced. A bind-mounted file is overwritten on publishing, which is not atomic.
  * Read the temporary file through `fd`, not by name. VXC_EINVAL: the path is a stream or not a
  * file. */
-int vxc_atomic_file_open_destination(struct vxc_atomic_file *file, const char *path,
-                                     struct vxc_error *err);
+[[nodiscard]] int vxc_atomic_file_open_destination(struct vxc_atomic_file *file, const char *path,
+                                                   struct vxc_error *err);
 /* Appends to the temporary file, with write-back in small steps. */
-int vxc_atomic_file_write(struct vxc_atomic_file *file, const void *bytes, size_t size,
-                          struct vxc_error *err);
+[[nodiscard]] int vxc_atomic_file_write(struct vxc_atomic_file *file, const void *bytes,
+                                        size_t size, struct vxc_error *err);
 /* Makes everything written so far durable. */
-int vxc_atomic_file_flush(struct vxc_atomic_file *file, struct vxc_error *err);
+[[nodiscard]] int vxc_atomic_file_flush(struct vxc_atomic_file *file, struct vxc_error *err);
 /* Renames the temporary file to its final name. After a failure the name may exist without being
  * durable. */
-int vxc_atomic_file_publish(struct vxc_atomic_file *file, struct vxc_error *err);
+[[nodiscard]] int vxc_atomic_file_publish(struct vxc_atomic_file *file, struct vxc_error *err);
 /* Closes the temporary file, and removes it if it was not published. */
 void vxc_atomic_file_close(struct vxc_atomic_file *file);
 

@@ -16,7 +16,7 @@ enum { DEPTH_MAX = 2 }; /* levels of directories that are read: DATA and DATA/st
 
 /* Returns 0 or an errno value. Closes `fd`, which may be an O_PATH descriptor. */
 /* NOLINTNEXTLINE(misc-no-recursion): at most DEPTH_MAX deep */
-static int chown_tree(int fd, int depth, uid_t user, gid_t group)
+[[nodiscard]] static int chown_tree(int fd, int depth, uid_t user, gid_t group)
 {
     const struct dirent *entry;
     struct stat status;

@@ -13,7 +13,7 @@
 
 enum { LINKS_MAX = 40 }; /* symbolic links in a row; the kernel's limit */
 
-static int path_error(const char *path, struct vxc_error *err)
+[[nodiscard]] static int path_error(const char *path, struct vxc_error *err)
 {
     const bool is_bad_name = errno == ELOOP || errno == ENAMETOOLONG || errno == ENOTDIR;
 

@@ -21,7 +21,7 @@ struct vxc_destination {
 
 /* Resolves and classifies `path`. VXC_EINVAL: a directory, block device or socket, or a loop of
  * links; VXC_EREADONLY, VXC_EIO. */
-int vxc_destination_resolve(const char *path, struct vxc_destination *destination,
-                            struct vxc_error *err);
+[[nodiscard]] int vxc_destination_resolve(const char *path, struct vxc_destination *destination,
+                                          struct vxc_error *err);
 
 #endif

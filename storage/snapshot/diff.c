@@ -10,7 +10,7 @@ struct row_cursor {
     struct vxc_slice body;
 };
 
-static int advance_row_cursor(struct row_cursor *side, struct vxc_error *err)
+[[nodiscard]] static int advance_row_cursor(struct row_cursor *side, struct vxc_error *err)
 {
     struct vxc_slice key;
     int rv;
@@ -27,8 +27,9 @@ static int advance_row_cursor(struct row_cursor *side, struct vxc_error *err)
 }
 
 /* Positions the cursor at the first row with `prefix`. A NULL prefix means no rows. */
-static int open_row_cursor(struct row_cursor *side, struct vxc_store *store, enum vxc_database db,
-                           const struct vxc_row_key *prefix, struct vxc_error *err)
+[[nodiscard]] static int open_row_cursor(struct row_cursor *side, struct vxc_store *store,
+                                         enum vxc_database db, const struct vxc_row_key *prefix,
+                                         struct vxc_error *err)
 {
     int rv;
 
@@ -49,8 +50,8 @@ static void close_row_cursor(struct row_cursor *side)
     }
 }
 
-static int compare_rows(struct row_cursor *before, struct row_cursor *after,
-                        struct vxc_snapshot_difference *d, struct vxc_error *err)
+[[nodiscard]] static int compare_rows(struct row_cursor *before, struct row_cursor *after,
+                                      struct vxc_snapshot_difference *d, struct vxc_error *err)
 {
     int rv = 0;
 
@@ -80,10 +81,11 @@ struct diff_context {
     void (*on_difference)(void *data, const struct vxc_snapshot_difference *);
 };
 
-static int compare_rows_with_prefix(const struct diff_context *diff,
-                                    struct vxc_snapshot_difference *d,
-                                    const struct vxc_row_key *before_prefix,
-                                    const struct vxc_row_key *after_prefix, struct vxc_error *err)
+[[nodiscard]] static int compare_rows_with_prefix(const struct diff_context *diff,
+                                                  struct vxc_snapshot_difference *d,
+                                                  const struct vxc_row_key *before_prefix,
+                                                  const struct vxc_row_key *after_prefix,
+                                                  struct vxc_error *err)
 {
     struct row_cursor before = {0};
     struct row_cursor after = {0};
@@ -115,8 +117,8 @@ struct object_cursor {
     struct vxc_slice header;
 };
 
-static int next_object(struct vxc_store *store, enum vxc_database db, uint64_t from,
-                       struct object_cursor *object, struct vxc_error *err)
+[[nodiscard]] static int next_object(struct vxc_store *store, enum vxc_database db, uint64_t from,
+                                     struct object_cursor *object, struct vxc_error *err)
 {
     int rv = vxc_snapshot_next_object(store, db, from, &object->id, &object->header, err);
 
@@ -124,8 +126,8 @@ static int next_object(struct vxc_store *store, enum vxc_database db, uint64_t f
     return rv == VXC_ENOTFOUND ? 0 : rv;
 }
 
-static int advance_object(struct vxc_store *store, enum vxc_database db,
-                          struct object_cursor *object, struct vxc_error *err)
+[[nodiscard]] static int advance_object(struct vxc_store *store, enum vxc_database db,
+                                        struct object_cursor *object, struct vxc_error *err)
 {
     if (object->id == UINT64_MAX) {
         object->exists = false;
@@ -144,9 +146,9 @@ static const struct vxc_row_key *element_key_prefix(const struct object_cursor *
     return key;
 }
 
-static int compare_object(const struct diff_context *diff, enum vxc_database db,
-                          const struct object_cursor *before, const struct object_cursor *after,
-                          struct vxc_error *err)
+[[nodiscard]] static int compare_object(const struct diff_context *diff, enum vxc_database db,
+                                        const struct object_cursor *before,
+                                        const struct object_cursor *after, struct vxc_error *err)
 {
     struct vxc_snapshot_difference d = {.db = db};
     struct vxc_row_key keys[2];
@@ -170,8 +172,8 @@ static int compare_object(const struct diff_context *diff, enum vxc_database db,
     return rv;
 }
 
-static int compare_objects(const struct diff_context *diff, enum vxc_database db,
-                           struct vxc_error *err)
+[[nodiscard]] static int compare_objects(const struct diff_context *diff, enum vxc_database db,
+                                         struct vxc_error *err)
 {
     struct object_cursor before = {0};
     struct object_cursor after = {0};
@@ -193,8 +195,8 @@ static int compare_objects(const struct diff_context *diff, enum vxc_database db
     return rv;
 }
 
-static int compare_database(const struct diff_context *diff, enum vxc_database db,
-                            struct vxc_error *err)
+[[nodiscard]] static int compare_database(const struct diff_context *diff, enum vxc_database db,
+                                          struct vxc_error *err)
 {
     struct vxc_snapshot_difference d = {.db = db};
     struct vxc_row_key all;

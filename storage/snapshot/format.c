@@ -47,7 +47,7 @@ enum {
     TRAILER_SIZE_MIN = VXC_SNAPSHOT_TRAILER_HEAD_SIZE + TRAILER_TAIL_SIZE,
 };
 
-static int corruption_error(struct vxc_error *err, uint64_t offset, const char *what)
+[[nodiscard]] static int corruption_error(struct vxc_error *err, uint64_t offset, const char *what)
 {
     return vxc_error_set(err, VXC_ECORRUPT, "offset %" PRIu64 ": %s", offset, what);
 }
@@ -179,8 +179,8 @@ int vxc_snapshot_header_size(const uint8_t *prefix, uint32_t *size, struct vxc_e
     return 0;
 }
 
-static int check_header(const struct vxc_snapshot_metadata *info, const uint8_t *bytes,
-                        uint32_t size, struct vxc_error *err)
+[[nodiscard]] static int check_header(const struct vxc_snapshot_metadata *info,
+                                      const uint8_t *bytes, uint32_t size, struct vxc_error *err)
 {
     if (bytes[AT_COMPRESSION] >= VXC_SNAPSHOT_CODEC_COUNT) {
         return corruption_error(err, AT_COMPRESSION, "unknown compression method");
@@ -363,8 +363,8 @@ int vxc_snapshot_trailer_size(const uint8_t *head, uint64_t offset, uint32_t *si
 
 /* Reads the trailer's database list. An unknown database is an error, since it could not be
  * restored. */
-static int read_databases(struct vxc_reader *reader, uint32_t count,
-                          struct vxc_snapshot_metadata *info)
+[[nodiscard]] static int read_databases(struct vxc_reader *reader, uint32_t count,
+                                        struct vxc_snapshot_metadata *info)
 {
     for (uint32_t i = 0; i < count; i++) {
         uint8_t size = vxc_reader_u8(reader);

@@ -60,7 +60,7 @@ int vxc_install_intent_encode(const struct vxc_install_intent *install, struct v
     return 0;
 }
 
-static int corruption_error(struct vxc_error *err, const char *what)
+[[nodiscard]] static int corruption_error(struct vxc_error *err, const char *what)
 {
     return vxc_error_set(err, VXC_ECORRUPT, "%s", what);
 }
@@ -114,14 +114,14 @@ static void report_step(const struct install_directories *p, const char *name)
     }
 }
 
-static int io_error(const struct install_directories *p, struct vxc_error *err, const char *action,
-                    const char *name)
+[[nodiscard]] static int io_error(const struct install_directories *p, struct vxc_error *err,
+                                  const char *action, const char *name)
 {
     return vxc_error_set(err, vxc_error_from_errno(errno), "%s/%s: %s: %s", p->data_dir, name,
                          action, strerror(errno));
 }
 
-static int open_directories(struct install_directories *p, struct vxc_error *err)
+[[nodiscard]] static int open_directories(struct install_directories *p, struct vxc_error *err)
 {
     p->incoming = -1;
     p->fd = open(p->data_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -148,15 +148,15 @@ static bool exists_in(int directory_fd, const char *name)
     return directory_fd >= 0 && faccessat(directory_fd, name, F_OK, 0) == 0;
 }
 
-static int flush_data_dir(const struct install_directories *p, struct vxc_error *err)
+[[nodiscard]] static int flush_data_dir(const struct install_directories *p, struct vxc_error *err)
 {
     return vxc_disk_sync_directory(p->fd) == 0 ? 0 : io_error(p, err, "flush", "");
 }
 
 /* ---- the intent ---- */
 
-static int write_intent(const struct install_directories *p, struct vxc_slice bytes,
-                        struct vxc_error *err)
+[[nodiscard]] static int write_intent(const struct install_directories *p, struct vxc_slice bytes,
+                                      struct vxc_error *err)
 {
     int fd = openat(p->fd, "install.part", O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     int rv = 0;
@@ -227,8 +227,9 @@ int vxc_install_write_intent(const char *data_dir, const struct vxc_install_inte
 }
 
 /* Reads the intent. Returns VXC_ENOTFOUND, without setting `err`, if there is none. */
-static int read_intent(const struct install_directories *p, uint8_t bytes[VXC_INSTALL_SIZE_MAX + 1],
-                       struct vxc_install_intent *install, struct vxc_error *err)
+[[nodiscard]] static int read_intent(const struct install_directories *p,
+                                     uint8_t bytes[VXC_INSTALL_SIZE_MAX + 1],
+                                     struct vxc_install_intent *install, struct vxc_error *err)
 {
     int fd = openat(p->fd, "install", O_RDONLY | O_CLOEXEC);
     ssize_t size;
@@ -264,7 +265,7 @@ static void remove_from_incoming(const struct install_directories *p, const char
 
 /* Moves the old state away and the new one into place, skipping any move that was done before a
  * crash. */
-static int replace_state(const struct install_directories *p, struct vxc_error *err)
+[[nodiscard]] static int replace_state(const struct install_directories *p, struct vxc_error *err)
 {
     if (!exists_in(p->incoming, "state")) {
         return exists_in(p->fd, "state")
@@ -292,8 +293,9 @@ static int replace_state(const struct install_directories *p, struct vxc_error *
     return flush_data_dir(p, err);
 }
 
-static int reset_log(const struct install_directories *p, const struct vxc_install_intent *install,
-                     uint64_t node_id, struct vxc_error *err)
+[[nodiscard]] static int reset_log(const struct install_directories *p,
+                                   const struct vxc_install_intent *install, uint64_t node_id,
+                                   struct vxc_error *err)
 {
     const struct vxc_log_options options =
         vxc_log_options_of_node(p->data_dir, node_id, VXC_LOG_IO_THREAD);
@@ -321,8 +323,9 @@ static int reset_log(const struct install_directories *p, const struct vxc_insta
 }
 
 /* Raises the stored term to the snapshot's. This node cannot have voted in that newer term. */
-static int raise_term(const struct install_directories *p, const struct vxc_install_intent *install,
-                      uint64_t node_id, struct vxc_error *err)
+[[nodiscard]] static int raise_term(const struct install_directories *p,
+                                    const struct vxc_install_intent *install, uint64_t node_id,
+                                    struct vxc_error *err)
 {
     struct vxc_vote_file *file;
     struct vxc_vote vote;
@@ -348,7 +351,7 @@ static int raise_term(const struct install_directories *p, const struct vxc_inst
                                    p->data_dir);
 }
 
-static int remove_intent(const struct install_directories *p, struct vxc_error *err)
+[[nodiscard]] static int remove_intent(const struct install_directories *p, struct vxc_error *err)
 {
     report_step(p, "before the intent goes");
     if (unlinkat(p->fd, "install", 0) != 0) {
@@ -358,9 +361,9 @@ static int remove_intent(const struct install_directories *p, struct vxc_error *
     return flush_data_dir(p, err);
 }
 
-static int execute_intent(const struct install_directories *p,
-                          const struct vxc_install_intent *install, uint64_t node_id,
-                          struct vxc_error *err)
+[[nodiscard]] static int execute_intent(const struct install_directories *p,
+                                        const struct vxc_install_intent *install, uint64_t node_id,
+                                        struct vxc_error *err)
 {
     int rv = replace_state(p, err);
 

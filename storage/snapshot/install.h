@@ -41,10 +41,12 @@ struct vxc_install_intent {
 };
 
 /* Appends the intent. VXC_EINVAL if the configuration is too large or absent; VXC_ENOMEM. */
-int vxc_install_intent_encode(const struct vxc_install_intent *install, struct vxc_buffer *out);
+[[nodiscard]] int vxc_install_intent_encode(const struct vxc_install_intent *install,
+                                            struct vxc_buffer *out);
 /* VXC_ECORRUPT, VXC_EVERSION. The configuration points into `bytes`. */
-int vxc_install_intent_decode(struct vxc_slice bytes, struct vxc_install_intent *install,
-                              struct vxc_error *err);
+[[nodiscard]] int vxc_install_intent_decode(struct vxc_slice bytes,
+                                            struct vxc_install_intent *install,
+                                            struct vxc_error *err);
 
 /* Test hook, called before and after each step that changes a file. Pass NULL for none. */
 struct vxc_install_observer {
@@ -59,14 +61,16 @@ bool vxc_install_can_keep_log(const struct vxc_log *log, const struct vxc_log_ba
 
 /* Writes the intent durably. The new state must be durable in DATA/incoming/state; VXC_ENOTFOUND if
  * it is missing. A failure leaves no intent. */
-int vxc_install_write_intent(const char *data_dir, const struct vxc_install_intent *install,
-                             const struct vxc_install_observer *observer, struct vxc_error *err);
+[[nodiscard]] int vxc_install_write_intent(const char *data_dir,
+                                           const struct vxc_install_intent *install,
+                                           const struct vxc_install_observer *observer,
+                                           struct vxc_error *err);
 
 /* Executes the intent if there is one (*installed), and empties DATA/incoming. Without an intent, a
  * partial download is kept (cluster/snapshot/fetch.h). After a failure, the next call resumes.
  * VXC_ECORRUPT, VXC_EFOREIGN, VXC_ENOSPC, VXC_EIO. */
-int vxc_install_finish(const char *data_dir, uint64_t node_id,
-                       const struct vxc_install_observer *observer, bool *installed,
-                       struct vxc_error *err);
+[[nodiscard]] int vxc_install_finish(const char *data_dir, uint64_t node_id,
+                                     const struct vxc_install_observer *observer, bool *installed,
+                                     struct vxc_error *err);
 
 #endif

@@ -57,7 +57,7 @@ static ssize_t read_some(const struct vxc_snapshot_reader *r, void *out, size_t 
     return n;
 }
 
-static int read_failed(const struct vxc_snapshot_reader *r, struct vxc_error *err)
+[[nodiscard]] static int read_failed(const struct vxc_snapshot_reader *r, struct vxc_error *err)
 {
     return errno == ECANCELED
                ? vxc_error_set(err, VXC_ECANCELED, "canceled")
@@ -66,7 +66,8 @@ static int read_failed(const struct vxc_snapshot_reader *r, struct vxc_error *er
 }
 
 /* Reads exactly `size` bytes and advances the offset. A premature end is VXC_ECORRUPT. */
-static int read_exact(struct vxc_snapshot_reader *r, void *out, size_t size, struct vxc_error *err)
+[[nodiscard]] static int read_exact(struct vxc_snapshot_reader *r, void *out, size_t size,
+                                    struct vxc_error *err)
 {
     uint8_t *p = out;
 
@@ -90,15 +91,15 @@ static int read_exact(struct vxc_snapshot_reader *r, void *out, size_t size, str
     return 0;
 }
 
-static int update_sha(struct vxc_snapshot_reader *r, const void *bytes, size_t size,
-                      struct vxc_error *err)
+[[nodiscard]] static int update_sha(struct vxc_snapshot_reader *r, const void *bytes, size_t size,
+                                    struct vxc_error *err)
 {
     return r->sha == NULL || EVP_DigestUpdate(r->sha, bytes, size) == 1
                ? 0
                : vxc_error_set(err, VXC_ENOMEM, "SHA-256 failed");
 }
 
-static int read_header(struct vxc_snapshot_reader *r, struct vxc_error *err)
+[[nodiscard]] static int read_header(struct vxc_snapshot_reader *r, struct vxc_error *err)
 {
     uint8_t prefix[VXC_SNAPSHOT_PREFIX_SIZE];
     uint8_t *bytes;
@@ -126,7 +127,7 @@ static int read_header(struct vxc_snapshot_reader *r, struct vxc_error *err)
     return rv;
 }
 
-static int allocate_buffers(struct vxc_snapshot_reader *r, struct vxc_error *err)
+[[nodiscard]] static int allocate_buffers(struct vxc_snapshot_reader *r, struct vxc_error *err)
 {
     r->stored = vxc_malloc(vxc_snapshot_stored_size_max(&r->info));
     r->raw = vxc_malloc(r->info.chunk_size);
@@ -134,7 +135,7 @@ static int allocate_buffers(struct vxc_snapshot_reader *r, struct vxc_error *err
                                                : 0;
 }
 
-static int start_reading(struct vxc_snapshot_reader *reader, struct vxc_error *err)
+[[nodiscard]] static int start_reading(struct vxc_snapshot_reader *reader, struct vxc_error *err)
 {
     const char *path = reader->path;
     const int fd = reader->fd;
@@ -235,8 +236,8 @@ void vxc_snapshot_reader_close(struct vxc_snapshot_reader *reader)
 
 /* ---- chunks ---- */
 
-static int read_chunk(struct vxc_snapshot_reader *r, const uint8_t *magic, struct vxc_slice *raw,
-                      struct vxc_error *err)
+[[nodiscard]] static int read_chunk(struct vxc_snapshot_reader *r, const uint8_t *magic,
+                                    struct vxc_slice *raw, struct vxc_error *err)
 {
     const uint64_t at = r->offset - 4;
     uint8_t head[VXC_SNAPSHOT_CHUNK_HEAD_SIZE];
@@ -261,8 +262,9 @@ static int read_chunk(struct vxc_snapshot_reader *r, const uint8_t *magic, struc
     return rv;
 }
 
-static int verify_trailer_and_end_of_file(struct vxc_snapshot_reader *r, const uint8_t *bytes,
-                                          uint32_t size, uint64_t at, struct vxc_error *err)
+[[nodiscard]] static int verify_trailer_and_end_of_file(struct vxc_snapshot_reader *r,
+                                                        const uint8_t *bytes, uint32_t size,
+                                                        uint64_t at, struct vxc_error *err)
 {
     const size_t tail = VXC_SNAPSHOT_SHA256_SIZE + 4;
     uint8_t sha256[VXC_SNAPSHOT_SHA256_SIZE];
@@ -293,7 +295,8 @@ static int verify_trailer_and_end_of_file(struct vxc_snapshot_reader *r, const u
     return VXC_ENOTFOUND;
 }
 
-static int read_trailer(struct vxc_snapshot_reader *r, const uint8_t *magic, struct vxc_error *err)
+[[nodiscard]] static int read_trailer(struct vxc_snapshot_reader *r, const uint8_t *magic,
+                                      struct vxc_error *err)
 {
     const uint64_t at = r->offset - 4;
     uint8_t *bytes = vxc_malloc(VXC_SNAPSHOT_TRAILER_SIZE_MAX);

@@ -36,30 +36,33 @@ struct vxc_snapshot_reader {
 };
 
 /* Opens the file and checks its header. VXC_ENOTFOUND, VXC_ECORRUPT, VXC_EVERSION. */
-int vxc_snapshot_reader_open(const char *path, struct vxc_snapshot_reader *reader,
-                             struct vxc_error *err);
+[[nodiscard]] int vxc_snapshot_reader_open(const char *path, struct vxc_snapshot_reader *reader,
+                                           struct vxc_error *err);
 /* Like vxc_snapshot_reader_open(), but also accepts a FIFO, and "-" for standard input. */
-int vxc_snapshot_reader_open_file_or_pipe(const char *path,
-                                          const struct vxc_snapshot_progress *progress,
-                                          struct vxc_snapshot_reader *reader,
-                                          struct vxc_error *err);
+[[nodiscard]] int
+vxc_snapshot_reader_open_file_or_pipe(const char *path,
+                                      const struct vxc_snapshot_progress *progress,
+                                      struct vxc_snapshot_reader *reader, struct vxc_error *err);
 /* Opens a reader on `fd`, and takes ownership of it even on failure. */
-int vxc_snapshot_reader_open_fd(int fd, const char *path, struct vxc_snapshot_reader *reader,
-                                struct vxc_error *err);
+[[nodiscard]] int vxc_snapshot_reader_open_fd(int fd, const char *path,
+                                              struct vxc_snapshot_reader *reader,
+                                              struct vxc_error *err);
 /* Opens a reader on `input`. If `resume` is set, the input continues with the chunk at `offset`,
  * and *resume has the header and the counts so far. */
-int vxc_snapshot_reader_open_callback(const struct vxc_snapshot_reader_input *input,
-                                      const struct vxc_snapshot_metadata *resume, uint64_t offset,
-                                      struct vxc_snapshot_reader *reader, struct vxc_error *err);
+[[nodiscard]] int vxc_snapshot_reader_open_callback(const struct vxc_snapshot_reader_input *input,
+                                                    const struct vxc_snapshot_metadata *resume,
+                                                    uint64_t offset,
+                                                    struct vxc_snapshot_reader *reader,
+                                                    struct vxc_error *err);
 /* Returns the next chunk of the state, borrowed until the next call; VXC_ENOTFOUND after a valid
  * trailer. */
-int vxc_snapshot_reader_next(struct vxc_snapshot_reader *reader, struct vxc_slice *raw,
-                             struct vxc_error *err);
+[[nodiscard]] int vxc_snapshot_reader_next(struct vxc_snapshot_reader *reader,
+                                           struct vxc_slice *raw, struct vxc_error *err);
 void vxc_snapshot_reader_close(struct vxc_snapshot_reader *reader);
 
 /* Calls the progress callback, if any. VXC_ECANCELED if it returns false. */
-int vxc_snapshot_report_progress(const struct vxc_snapshot_progress *progress,
-                                 enum vxc_snapshot_step step, uint64_t done, uint64_t total,
-                                 struct vxc_error *err);
+[[nodiscard]] int vxc_snapshot_report_progress(const struct vxc_snapshot_progress *progress,
+                                               enum vxc_snapshot_step step, uint64_t done,
+                                               uint64_t total, struct vxc_error *err);
 
 #endif

@@ -45,7 +45,7 @@ static char *path_of(const struct restore_context *r, const char *name)
     return vxc_format("%s/%s", r->directory, name);
 }
 
-static int io_error(struct vxc_error *err, const char *action, const char *path)
+[[nodiscard]] static int io_error(struct vxc_error *err, const char *action, const char *path)
 {
     return vxc_error_set(err, vxc_error_from_errno(errno), "%s: %s: %s", path, action,
                          strerror(errno));
@@ -53,7 +53,7 @@ static int io_error(struct vxc_error *err, const char *action, const char *path)
 
 /* ---- the state ---- */
 
-static int unpack(struct restore_context *r, const char *state, struct vxc_error *err)
+[[nodiscard]] static int unpack(struct restore_context *r, const char *state, struct vxc_error *err)
 {
     int fd;
     int rv;
@@ -66,8 +66,9 @@ static int unpack(struct restore_context *r, const char *state, struct vxc_error
     return rv != 0 ? rv : vxc_snapshot_verify_state(state, &r->reader->info, r->progress, err);
 }
 
-static int set_log_base_from_state(struct restore_context *r, const struct vxc_store_meta *meta,
-                                   struct vxc_error *err)
+[[nodiscard]] static int set_log_base_from_state(struct restore_context *r,
+                                                 const struct vxc_store_meta *meta,
+                                                 struct vxc_error *err)
 {
     /* the hook must leave a state that ends with a complete entry */
     vxc_check(meta->applied_index > 0);
@@ -87,7 +88,8 @@ static int set_log_base_from_state(struct restore_context *r, const struct vxc_s
     return 0;
 }
 
-static int edit_state(struct restore_context *r, const char *state, struct vxc_error *err)
+[[nodiscard]] static int edit_state(struct restore_context *r, const char *state,
+                                    struct vxc_error *err)
 {
     const struct vxc_store_options options = {.synchronous = true};
     struct vxc_store_stats stats;
@@ -111,7 +113,8 @@ static int edit_state(struct restore_context *r, const char *state, struct vxc_e
 
 /* ---- log, vote, node ---- */
 
-static int create_log(struct restore_context *r, const char *path, struct vxc_error *err)
+[[nodiscard]] static int create_log(struct restore_context *r, const char *path,
+                                    struct vxc_error *err)
 {
     const struct vxc_log_options options =
         vxc_log_options_of_node(r->directory, r->node_id, VXC_LOG_IO_THREAD);
@@ -132,7 +135,8 @@ static int create_log(struct restore_context *r, const char *path, struct vxc_er
 
 /* Creates the vote file, with no vote cast, at the highest of the terms that the new cluster starts
  * with. */
-static int create_vote(struct restore_context *r, const char *path, struct vxc_error *err)
+[[nodiscard]] static int create_vote(struct restore_context *r, const char *path,
+                                     struct vxc_error *err)
 {
     struct vxc_vote_file *file;
     struct vxc_vote vote;
@@ -151,7 +155,8 @@ static int create_vote(struct restore_context *r, const char *path, struct vxc_e
     return rv;
 }
 
-static int create_identity(struct restore_context *r, const char *path, struct vxc_error *err)
+[[nodiscard]] static int create_identity(struct restore_context *r, const char *path,
+                                         struct vxc_error *err)
 {
     int rv;
 
@@ -175,7 +180,7 @@ static int create_identity(struct restore_context *r, const char *path, struct v
 
 /* ---- the whole restore ---- */
 
-static int create_contents(struct restore_context *r, struct vxc_error *err)
+[[nodiscard]] static int create_contents(struct restore_context *r, struct vxc_error *err)
 {
     int rv = unpack(r, r->state, err);
 
@@ -205,7 +210,7 @@ static void remove_contents(void *data)
     }
 }
 
-static int create_or_clean_up(struct restore_context *r, struct vxc_error *err)
+[[nodiscard]] static int create_or_clean_up(struct restore_context *r, struct vxc_error *err)
 {
     struct vxc_fatal_hook cleanup = {.run = remove_contents, .data = r};
     int rv;

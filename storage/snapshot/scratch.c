@@ -13,7 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
-static int create_error(const struct vxc_scratch_state_file *s, struct vxc_error *err)
+[[nodiscard]] static int create_error(const struct vxc_scratch_state_file *s, struct vxc_error *err)
 {
     return vxc_error_set(err, vxc_error_from_errno(errno),
                          "%s: create a temporary file: %s; set TMPDIR to another directory",

@@ -18,13 +18,13 @@ struct vxc_scratch_state_file {
 
 /* Creates the file in `parent` (NULL = the temporary directory). Call vxc_scratch_close() even
  * after a failure. */
-int vxc_scratch_open(struct vxc_scratch_state_file *scratch, const char *parent,
-                     struct vxc_error *err);
+[[nodiscard]] int vxc_scratch_open(struct vxc_scratch_state_file *scratch, const char *parent,
+                                   struct vxc_error *err);
 /* Opens the file as a store, which must be read-only or synchronous. If vxc_scratch_close() was
  * called before, the store is new and empty. */
-int vxc_scratch_open_store(struct vxc_scratch_state_file *scratch,
-                           const struct vxc_store_options *options, struct vxc_store **store,
-                           struct vxc_error *err);
+[[nodiscard]] int vxc_scratch_open_store(struct vxc_scratch_state_file *scratch,
+                                         const struct vxc_store_options *options,
+                                         struct vxc_store **store, struct vxc_error *err);
 /* Discards the file; an open store remains usable. */
 void vxc_scratch_close(struct vxc_scratch_state_file *scratch);
 

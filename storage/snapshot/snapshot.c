@@ -31,7 +31,7 @@ enum { YIELD_BYTES = 512 * 1024 }; /* bytes verified between yields of the CPU: 
  * same disk. */
 constexpr uint64_t SCRATCH_DIRTY_BYTES_MAX = 1024ull * VXC_MIB;
 
-static int io_error(struct vxc_error *err, const char *action, const char *path)
+[[nodiscard]] static int io_error(struct vxc_error *err, const char *action, const char *path)
 {
     int code = errno == EFBIG ? VXC_ENOSPC : vxc_error_from_errno(errno);
 
@@ -51,9 +51,10 @@ static void yield_cpu(uint64_t before, uint64_t after)
 
 /* Reads the rest of the snapshot, and writes the state to `out` unless that is -1. Write-back
  * starts only after `dirty_bytes_max` bytes, or earlier if spare memory runs out. */
-static int read_all(struct vxc_snapshot_reader *r, int out, const char *out_path,
-                    uint64_t dirty_bytes_max, const struct vxc_snapshot_progress *progress,
-                    struct vxc_error *err)
+[[nodiscard]] static int read_all(struct vxc_snapshot_reader *r, int out, const char *out_path,
+                                  uint64_t dirty_bytes_max,
+                                  const struct vxc_snapshot_progress *progress,
+                                  struct vxc_error *err)
 {
     const enum vxc_snapshot_step step = out >= 0 ? VXC_SNAPSHOT_EXTRACTING : VXC_SNAPSHOT_CHECKING;
     const uint64_t spare_bytes = out >= 0 ? vxc_page_cache_measure().spare_bytes : UINT64_MAX;
@@ -88,8 +89,9 @@ static int read_all(struct vxc_snapshot_reader *r, int out, const char *out_path
 }
 
 /* Reads and checks the rest of the snapshot, and closes the reader. */
-static int inspect(struct vxc_snapshot_reader *reader, const struct vxc_snapshot_progress *progress,
-                   struct vxc_snapshot_metadata *info, struct vxc_error *err)
+[[nodiscard]] static int inspect(struct vxc_snapshot_reader *reader,
+                                 const struct vxc_snapshot_progress *progress,
+                                 struct vxc_snapshot_metadata *info, struct vxc_error *err)
 {
     const int rv = read_all(reader, -1, NULL, 0, progress, err);
 
@@ -129,7 +131,8 @@ int vxc_snapshot_inspect_unpublished(const struct vxc_atomic_file *file,
 /* ---- unpacking ---- */
 
 /* Creates the file that becomes data.mdb, unnamed if requested and supported. Updates *unnamed. */
-static int create_state_file(int directory_fd, const char *path, const char *part, bool *unnamed)
+[[nodiscard]] static int create_state_file(int directory_fd, const char *path, const char *part,
+                                           bool *unnamed)
 {
     const int fd = *unnamed ? vxc_unnamed_file_open(path) : -1;
 
@@ -187,7 +190,7 @@ bool vxc_snapshot_is_fs_metadata_entry(const char *name)
 }
 
 /* Returns VXC_EEXISTS, naming the first entry, unless the directory is empty. */
-static int check_empty(int directory_fd, const char *path, struct vxc_error *err)
+[[nodiscard]] static int check_empty(int directory_fd, const char *path, struct vxc_error *err)
 {
     const struct dirent *entry;
     int fd = dup(directory_fd);
@@ -304,8 +307,10 @@ static bool is_canceled(const void *data)
                                         NULL) != 0;
 }
 
-static int verify_state_file(int fd, const char *path, const struct vxc_snapshot_metadata *info,
-                             const struct vxc_snapshot_progress *progress, struct vxc_error *err)
+[[nodiscard]] static int verify_state_file(int fd, const char *path,
+                                           const struct vxc_snapshot_metadata *info,
+                                           const struct vxc_snapshot_progress *progress,
+                                           struct vxc_error *err)
 {
     const struct verification_progress verification = {progress, info->raw_bytes};
     const struct vxc_verify_cancel cancel = {&verification, is_canceled};
@@ -368,9 +373,9 @@ void vxc_snapshot_remove_directory(const char *path)
 }
 
 /* Unpacks into the scratch file and checks the state. */
-static int unpack_scratch(const char *path, struct vxc_scratch_state_file *scratch,
-                          const struct vxc_snapshot_progress *progress,
-                          struct vxc_snapshot_metadata *info, struct vxc_error *err)
+[[nodiscard]] static int unpack_scratch(const char *path, struct vxc_scratch_state_file *scratch,
+                                        const struct vxc_snapshot_progress *progress,
+                                        struct vxc_snapshot_metadata *info, struct vxc_error *err)
 {
     struct vxc_snapshot_reader reader;
     int rv = vxc_snapshot_reader_open_file_or_pipe(path, progress, &reader, err);

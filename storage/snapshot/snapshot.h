@@ -71,7 +71,7 @@ struct vxc_snapshot_metadata {
 /* Returns "none", "lz4" or "zlib". */
 const char *vxc_snapshot_codec_name(enum vxc_snapshot_codec compression);
 /* Parses a name from vxc_snapshot_codec_name(). VXC_EINVAL for any other text. */
-int vxc_snapshot_codec_parse(const char *text, enum vxc_snapshot_codec *compression);
+[[nodiscard]] int vxc_snapshot_codec_parse(const char *text, enum vxc_snapshot_codec *compression);
 
 /* The `origin` of snapshots saved from the data directory with this incarnation; never 0. */
 static inline uint32_t vxc_snapshot_origin_from_incarnation(uint64_t incarnation)
@@ -121,42 +121,44 @@ struct vxc_snapshot_sink {
 /* Streams the last commit of an open store, which stays pinned until this returns. May be called on
  * any thread, concurrently with the store's commits. The header fields and `databases` of *info are
  * final before the first put, and the others on success. */
-int vxc_snapshot_stream(struct vxc_store *store, struct vxc_snapshot_sink sink,
-                        const struct vxc_snapshot_write_options *options,
-                        const struct vxc_snapshot_progress *progress,
-                        struct vxc_snapshot_metadata *info, struct vxc_error *err);
+[[nodiscard]] int vxc_snapshot_stream(struct vxc_store *store, struct vxc_snapshot_sink sink,
+                                      const struct vxc_snapshot_write_options *options,
+                                      const struct vxc_snapshot_progress *progress,
+                                      struct vxc_snapshot_metadata *info, struct vxc_error *err);
 
 /* Flushes a snapshot's temporary file, reads it back, and publishes it if it is intact and has this
  * SHA-256. VXC_ECORRUPT. */
-int vxc_snapshot_verify_and_publish(struct vxc_atomic_file *file,
-                                    const uint8_t sha256[VXC_SNAPSHOT_SHA256_SIZE],
-                                    const struct vxc_snapshot_progress *progress,
-                                    struct vxc_error *err);
+[[nodiscard]] int vxc_snapshot_verify_and_publish(struct vxc_atomic_file *file,
+                                                  const uint8_t sha256[VXC_SNAPSHOT_SHA256_SIZE],
+                                                  const struct vxc_snapshot_progress *progress,
+                                                  struct vxc_error *err);
 
 /* Streams a snapshot to the file `path` and publishes it, replacing any old file. `info` may be
  * NULL. VXC_ELOCKED: another process is writing this file; VXC_EINVAL: the path cannot be a
  * file. */
-int vxc_snapshot_write(struct vxc_store *store, const char *path,
-                       const struct vxc_snapshot_write_options *options,
-                       const struct vxc_snapshot_progress *progress,
-                       struct vxc_snapshot_metadata *info, struct vxc_error *err);
+[[nodiscard]] int vxc_snapshot_write(struct vxc_store *store, const char *path,
+                                     const struct vxc_snapshot_write_options *options,
+                                     const struct vxc_snapshot_progress *progress,
+                                     struct vxc_snapshot_metadata *info, struct vxc_error *err);
 
 /* ---- reading ---- */
 
 /* Reads the whole file and checks all checksums and sizes. VXC_ENOTFOUND if it does not exist. */
-int vxc_snapshot_inspect(const char *path, const struct vxc_snapshot_progress *progress,
-                         struct vxc_snapshot_metadata *info, struct vxc_error *err);
+[[nodiscard]] int vxc_snapshot_inspect(const char *path,
+                                       const struct vxc_snapshot_progress *progress,
+                                       struct vxc_snapshot_metadata *info, struct vxc_error *err);
 
 /* Like vxc_snapshot_inspect(), for an open, unpublished file. Skips the SHA-256, which the writer
  * has just computed or checked; the CRCs detect write errors. */
-int vxc_snapshot_inspect_unpublished(const struct vxc_atomic_file *file,
-                                     const struct vxc_snapshot_progress *progress,
-                                     struct vxc_snapshot_metadata *info, struct vxc_error *err);
+[[nodiscard]] int vxc_snapshot_inspect_unpublished(const struct vxc_atomic_file *file,
+                                                   const struct vxc_snapshot_progress *progress,
+                                                   struct vxc_snapshot_metadata *info,
+                                                   struct vxc_error *err);
 
 /* Reads only the header and the trailer, which also detects truncation. The cost does not depend on
  * the file's size. VXC_ENOTFOUND, VXC_ECORRUPT, VXC_EVERSION. */
-int vxc_snapshot_read_summary(const char *path, struct vxc_snapshot_metadata *info,
-                              struct vxc_error *err);
+[[nodiscard]] int vxc_snapshot_read_summary(const char *path, struct vxc_snapshot_metadata *info,
+                                            struct vxc_error *err);
 
 /* The functions below also accept a FIFO as `path`, and "-" for standard input. */
 #define VXC_SNAPSHOT_STDIN_NAME "standard input"
@@ -164,36 +166,38 @@ int vxc_snapshot_read_summary(const char *path, struct vxc_snapshot_metadata *in
 /* Like vxc_snapshot_inspect(), but also unpacks the state in `scratch` (NULL: $TMPDIR or /tmp),
  * verifies all rows, and compares digests and counts. Temporarily needs space there for the whole
  * state. */
-int vxc_snapshot_verify(const char *path, const char *scratch,
-                        const struct vxc_snapshot_progress *progress,
-                        struct vxc_snapshot_metadata *info, struct vxc_error *err);
+[[nodiscard]] int vxc_snapshot_verify(const char *path, const char *scratch,
+                                      const struct vxc_snapshot_progress *progress,
+                                      struct vxc_snapshot_metadata *info, struct vxc_error *err);
 
 /* Writes data.mdb into `directory`, which is created if absent and must be empty (VXC_EEXISTS). A
  * failure leaves the directory unchanged. */
-int vxc_snapshot_extract(const char *path, const char *directory,
-                         const struct vxc_snapshot_progress *progress,
-                         struct vxc_snapshot_metadata *info, struct vxc_error *err);
+[[nodiscard]] int vxc_snapshot_extract(const char *path, const char *directory,
+                                       const struct vxc_snapshot_progress *progress,
+                                       struct vxc_snapshot_metadata *info, struct vxc_error *err);
 
 /* Checks, without changing anything, that an extract or a restore could use `directory`.
  * VXC_EEXISTS: it is not empty; VXC_ENOTFOUND: its parent is missing; VXC_EREADONLY. */
-int vxc_snapshot_check_output_directory(const char *directory, struct vxc_error *err);
+[[nodiscard]] int vxc_snapshot_check_output_directory(const char *directory, struct vxc_error *err);
 
 /* A snapshot unpacked into a temporary file (scratch.h), verified and open for reading. */
 struct vxc_snapshot_unpacked {
     struct vxc_snapshot_metadata info;
     struct vxc_store *store; /* read-only; owned */
 };
-int vxc_snapshot_unpacked_open(const char *path, const char *scratch,
-                               const struct vxc_snapshot_progress *progress,
-                               struct vxc_snapshot_unpacked *unpacked, struct vxc_error *err);
+[[nodiscard]] int vxc_snapshot_unpacked_open(const char *path, const char *scratch,
+                                             const struct vxc_snapshot_progress *progress,
+                                             struct vxc_snapshot_unpacked *unpacked,
+                                             struct vxc_error *err);
 void vxc_snapshot_unpacked_close(
     struct vxc_snapshot_unpacked *unpacked); /* accepts a zeroed struct */
 
 /* Calls `each` with the header row's body of every map, set or multimap in `db`, in id order, until
  * it returns nonzero. Elements are skipped, so the cost depends only on the number of objects. */
-int vxc_snapshot_each_object(struct vxc_store *store, enum vxc_database db, void *data,
-                             int (*each)(void *data, uint64_t object_id, struct vxc_slice body),
-                             struct vxc_error *err);
+[[nodiscard]] int
+vxc_snapshot_each_object(struct vxc_store *store, enum vxc_database db, void *data,
+                         int (*each)(void *data, uint64_t object_id, struct vxc_slice body),
+                         struct vxc_error *err);
 
 /* ---- comparing ---- */
 
@@ -209,9 +213,10 @@ struct vxc_snapshot_difference {
 
 /* Calls on_difference for each difference, in order of database and object; slices are borrowed
  * during the call. Local rows (meta, garbage) are not compared. */
-int vxc_snapshot_diff(struct vxc_store *before, struct vxc_store *after, void *data,
-                      void (*on_difference)(void *data, const struct vxc_snapshot_difference *),
-                      struct vxc_error *err);
+[[nodiscard]] int vxc_snapshot_diff(struct vxc_store *before, struct vxc_store *after, void *data,
+                                    void (*on_difference)(void *data,
+                                                          const struct vxc_snapshot_difference *),
+                                    struct vxc_error *err);
 
 /* ---- restoring ---- */
 
@@ -236,8 +241,10 @@ struct vxc_snapshot_reader; /* read.h */
  * vxcd does not start. `reader` is borrowed, and has read only the header. `directory` must be
  * absent or empty (VXC_EEXISTS). A failure removes what was created. If root restores into another
  * user's directory, that user owns the files. */
-int vxc_snapshot_restore(struct vxc_snapshot_reader *reader, const char *directory,
-                         uint64_t node_id, const struct vxc_snapshot_restore_hooks *hooks,
-                         const struct vxc_snapshot_progress *progress, struct vxc_error *err);
+[[nodiscard]] int vxc_snapshot_restore(struct vxc_snapshot_reader *reader, const char *directory,
+                                       uint64_t node_id,
+                                       const struct vxc_snapshot_restore_hooks *hooks,
+                                       const struct vxc_snapshot_progress *progress,
+                                       struct vxc_error *err);
 
 #endif

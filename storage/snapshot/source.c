@@ -8,8 +8,8 @@
 
 /* ---- metadata ---- */
 
-static int read_row(MDB_txn *txn, MDB_dbi dbi, const char *name, struct vxc_slice *body,
-                    struct vxc_error *err)
+[[nodiscard]] static int read_row(MDB_txn *txn, MDB_dbi dbi, const char *name,
+                                  struct vxc_slice *body, struct vxc_error *err)
 {
     struct vxc_slice key = vxc_slice_of_string(name);
     MDB_val k = {key.size, (void *)(uintptr_t)key.data};
@@ -21,8 +21,8 @@ static int read_row(MDB_txn *txn, MDB_dbi dbi, const char *name, struct vxc_slic
     return vxc_store_row_decode(VXC_DB_META, key, v, body, err);
 }
 
-static int read_meta(MDB_txn *txn, MDB_dbi dbi, struct vxc_snapshot_metadata *info,
-                     struct vxc_error *err)
+[[nodiscard]] static int read_meta(MDB_txn *txn, MDB_dbi dbi, struct vxc_snapshot_metadata *info,
+                                   struct vxc_error *err)
 {
     struct vxc_store_meta meta = {0};
     struct vxc_store_checksum_sums sums;
@@ -52,8 +52,8 @@ static int read_meta(MDB_txn *txn, MDB_dbi dbi, struct vxc_snapshot_metadata *in
 }
 
 /* Counts the rows and bytes of all databases. The compact copy has the same pages, renumbered. */
-static int count_databases(struct vxc_snapshot_source *s, MDB_txn *txn,
-                           struct vxc_snapshot_metadata *info, struct vxc_error *err)
+[[nodiscard]] static int count_databases(struct vxc_snapshot_source *s, MDB_txn *txn,
+                                         struct vxc_snapshot_metadata *info, struct vxc_error *err)
 {
     MDB_stat stat;
 
@@ -75,8 +75,8 @@ static int count_databases(struct vxc_snapshot_source *s, MDB_txn *txn,
     return 0;
 }
 
-static int read_metadata(struct vxc_snapshot_source *s, struct vxc_snapshot_metadata *info,
-                         struct vxc_error *err)
+[[nodiscard]] static int read_metadata(struct vxc_snapshot_source *s,
+                                       struct vxc_snapshot_metadata *info, struct vxc_error *err)
 {
     MDB_txn *txn;
     int rv;

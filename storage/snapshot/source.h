@@ -19,8 +19,10 @@ struct vxc_snapshot_source {
 /* Fills *info, except for the cluster, the node and the time, and begins the copy. On success, read
  * and end `copy`, and do not move `source`. Reports VXC_SNAPSHOT_STARTING to `progress`, and
  * VXC_SNAPSHOT_CHECKING during the first read. VXC_ECORRUPT, VXC_ECANCELED, and LMDB's errors. */
-int vxc_snapshot_source_open(struct vxc_snapshot_source *source, struct vxc_store *store,
-                             const struct vxc_snapshot_progress *progress,
-                             struct vxc_snapshot_metadata *info, struct vxc_error *err);
+[[nodiscard]] int vxc_snapshot_source_open(struct vxc_snapshot_source *source,
+                                           struct vxc_store *store,
+                                           const struct vxc_snapshot_progress *progress,
+                                           struct vxc_snapshot_metadata *info,
+                                           struct vxc_error *err);
 
 #endif

@@ -80,7 +80,7 @@ static void signal_and_unlock(struct vxc_spool *s)
     unlock(s);
 }
 
-static int io_error(const char *path, const char *action, struct vxc_error *err)
+[[nodiscard]] static int io_error(const char *path, const char *action, struct vxc_error *err)
 {
     return vxc_error_set(err, errno == EFBIG ? VXC_ENOSPC : vxc_error_from_errno(errno),
                          "%s: %s: %s", path, action, strerror(errno));
@@ -132,7 +132,8 @@ void vxc_spool_close(struct vxc_spool *s)
 
 /* ---- the writer ---- */
 
-static int write_file(struct vxc_spool *s, const void *bytes, size_t size, struct vxc_error *err)
+[[nodiscard]] static int write_file(struct vxc_spool *s, const void *bytes, size_t size,
+                                    struct vxc_error *err)
 {
     const uint64_t at = s->end - s->file_offset;
 
@@ -200,8 +201,8 @@ uint64_t vxc_spool_wait_for_offset(struct vxc_spool *s, uint64_t end)
 }
 
 /* Reads spilled bytes with read-ahead, since a large file does not stay in the page cache. */
-static int read_file(struct vxc_spool *s, uint64_t at, void *out, size_t size, uint64_t file_bytes,
-                     struct vxc_error *err)
+[[nodiscard]] static int read_file(struct vxc_spool *s, uint64_t at, void *out, size_t size,
+                                   uint64_t file_bytes, struct vxc_error *err)
 {
     const uint64_t ahead = vxc_min_u64(at + size + READ_AHEAD_BYTES, file_bytes);
 

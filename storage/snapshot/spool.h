@@ -31,19 +31,21 @@ void vxc_spool_free(struct vxc_spool *spool, const atomic_bool *is_throttled);
 
 struct vxc_spool_range vxc_spool_range(struct vxc_spool *spool);
 /* Redirects further bytes to an unnamed file in `directory`. Call it at most once. */
-int vxc_spool_spill_to_file(struct vxc_spool *spool, const char *directory, struct vxc_error *err);
+[[nodiscard]] int vxc_spool_spill_to_file(struct vxc_spool *spool, const char *directory,
+                                          struct vxc_error *err);
 /* Ends the stream, and wakes both threads. */
 void vxc_spool_close(struct vxc_spool *spool);
 
 /* Appends bytes, waiting while the ring is full. VXC_ECANCELED: the spool is closed. VXC_ENOSPC,
  * VXC_EIO. */
-int vxc_spool_put(struct vxc_spool *spool, const void *bytes, size_t size, struct vxc_error *err);
+[[nodiscard]] int vxc_spool_put(struct vxc_spool *spool, const void *bytes, size_t size,
+                                struct vxc_error *err);
 
 /* Waits until the stream reaches `end` or is closed, and returns its current end. */
 uint64_t vxc_spool_wait_for_offset(struct vxc_spool *spool, uint64_t end);
 /* Copies bytes, which must be within the readable range. VXC_EIO. */
-int vxc_spool_get(struct vxc_spool *spool, uint64_t offset, void *out, size_t size,
-                  struct vxc_error *err);
+[[nodiscard]] int vxc_spool_get(struct vxc_spool *spool, uint64_t offset, void *out, size_t size,
+                                struct vxc_error *err);
 /* Discards the bytes before `offset`. */
 void vxc_spool_discard_before(struct vxc_spool *spool, uint64_t offset);
 

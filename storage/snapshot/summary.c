@@ -7,7 +7,7 @@
 #include <string.h>
 
 /* Reads the trailer. The reader has already checked the header. */
-static int read_trailer(struct vxc_snapshot_reader *r, struct vxc_error *err)
+[[nodiscard]] static int read_trailer(struct vxc_snapshot_reader *r, struct vxc_error *err)
 {
     const uint64_t left = r->file_size - r->offset;
     const uint32_t size =

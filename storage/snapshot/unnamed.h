@@ -8,11 +8,11 @@ const char *vxc_temporary_directory(void);
 
 /* Creates a file in `directory` that vxc_unnamed_file_link() can name later. EOPNOTSUPP: the file
  * system has no O_TMPFILE (NFS), or /proc is not mounted. */
-int vxc_unnamed_file_open(const char *directory);
+[[nodiscard]] int vxc_unnamed_file_open(const char *directory);
 /* Gives the file a name, which must not exist; `directory` is as in linkat(2). Returns 0. */
-int vxc_unnamed_file_link(int fd, int directory, const char *path);
+[[nodiscard]] int vxc_unnamed_file_link(int fd, int directory, const char *path);
 
 /* Creates a file in the temporary directory that never gets a name. Works on every file system. */
-int vxc_unnamed_file_open_in_tmpdir(void);
+[[nodiscard]] int vxc_unnamed_file_open_in_tmpdir(void);
 
 #endif

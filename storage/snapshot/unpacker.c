@@ -45,7 +45,8 @@ static const char *path_of(const char *directory, const char *name, char path[PA
     return path;
 }
 
-static int io_error(const struct vxc_unpacker *r, const char *action, struct vxc_error *err)
+[[nodiscard]] static int io_error(const struct vxc_unpacker *r, const char *action,
+                                  struct vxc_error *err)
 {
     return vxc_error_set(err, errno == EFBIG ? VXC_ENOSPC : vxc_error_from_errno(errno),
                          "%s: cannot %s the received snapshot: %s", r->directory, action,
@@ -82,7 +83,7 @@ void vxc_unpacker_load_resume_position(struct vxc_unpacker *r)
     r->info.raw_bytes = vxc_load_u64(bytes + AT_STATE_BYTES);
 }
 
-static int save_header_for_resume(const struct unpack_job *w, struct vxc_error *err)
+[[nodiscard]] static int save_header_for_resume(const struct unpack_job *w, struct vxc_error *err)
 {
     struct vxc_buffer header = {0};
     int rv = 0;
@@ -98,7 +99,7 @@ static int save_header_for_resume(const struct unpack_job *w, struct vxc_error *
 
 /* Writes the position, then releases the spool up to it. The sender may discard released bytes, so
  * the order matters. */
-static int save_resume_position(const struct unpack_job *w, struct vxc_error *err)
+[[nodiscard]] static int save_resume_position(const struct unpack_job *w, struct vxc_error *err)
 {
     struct vxc_unpacker *r = w->unpacker;
     uint8_t bytes[AT_HEADER] = {0};
@@ -135,7 +136,7 @@ static size_t read_spool(void *data, void *out, size_t size)
     return size;
 }
 
-static int open_files(struct unpack_job *w, struct vxc_error *err)
+[[nodiscard]] static int open_files(struct unpack_job *w, struct vxc_error *err)
 {
     const struct vxc_unpacker *r = w->unpacker;
     char path[PATH_MAX];
@@ -157,7 +158,7 @@ static int open_files(struct unpack_job *w, struct vxc_error *err)
 
 /* Checks the partial state against the recorded CRC, because a power failure can lose any part of
  * it. */
-static int verify_partial_state_crc(const struct unpack_job *w, struct vxc_error *err)
+[[nodiscard]] static int verify_partial_state_crc(const struct unpack_job *w, struct vxc_error *err)
 {
     struct vxc_unpacker *r = w->unpacker;
     const uint64_t end = r->info.raw_bytes;
@@ -182,7 +183,7 @@ static int verify_partial_state_crc(const struct unpack_job *w, struct vxc_error
                : rv;
 }
 
-static int unpack_chunks(struct unpack_job *w, struct vxc_error *err)
+[[nodiscard]] static int unpack_chunks(struct unpack_job *w, struct vxc_error *err)
 {
     struct vxc_unpacker *r = w->unpacker;
     const uint64_t spare_bytes = vxc_page_cache_measure().spare_bytes;
@@ -212,7 +213,7 @@ static int unpack_chunks(struct unpack_job *w, struct vxc_error *err)
     return rv == VXC_ENOTFOUND ? 0 : rv;
 }
 
-static int unpack(struct unpack_job *w, struct vxc_error *err)
+[[nodiscard]] static int unpack(struct unpack_job *w, struct vxc_error *err)
 {
     struct vxc_unpacker *r = w->unpacker;
     const bool is_resuming = r->position.offset != 0;
@@ -237,8 +238,8 @@ static int unpack(struct unpack_job *w, struct vxc_error *err)
     return rv;
 }
 
-static int move_unpacked_state_into_place(const struct unpack_job *w, const char *state,
-                                          struct vxc_error *err)
+[[nodiscard]] static int move_unpacked_state_into_place(const struct unpack_job *w,
+                                                        const char *state, struct vxc_error *err)
 {
     const struct vxc_unpacker *r = w->unpacker;
     char path[PATH_MAX];

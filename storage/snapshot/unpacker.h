@@ -39,7 +39,7 @@ struct vxc_unpacker {
 void vxc_unpacker_load_resume_position(struct vxc_unpacker *unpacker);
 /* Blocks until DIRECTORY/state is complete. VXC_ECORRUPT, VXC_EVERSION, VXC_ENOSPC, VXC_EIO,
  * VXC_ENOMEM, VXC_ECANCELED. */
-int vxc_unpacker_run(struct vxc_unpacker *unpacker, struct vxc_error *err);
+[[nodiscard]] int vxc_unpacker_run(struct vxc_unpacker *unpacker, struct vxc_error *err);
 /* Removes the directory, ignoring errors. */
 void vxc_unpacker_remove_files(const char *directory);
 

@@ -23,7 +23,8 @@ struct writer {
 /* ---- streaming ---- */
 
 /* Adds bytes to the file and to its SHA-256. */
-static int put_and_hash(struct writer *w, const void *bytes, size_t size, struct vxc_error *err)
+[[nodiscard]] static int put_and_hash(struct writer *w, const void *bytes, size_t size,
+                                      struct vxc_error *err)
 {
     if (EVP_DigestUpdate(w->sha, bytes, size) != 1) {
         return vxc_error_set(err, VXC_ENOMEM, "SHA-256 failed");
@@ -32,7 +33,7 @@ static int put_and_hash(struct writer *w, const void *bytes, size_t size, struct
     return w->sink.put(w->sink.data, bytes, size, err);
 }
 
-static int put_header(struct writer *w, struct vxc_error *err)
+[[nodiscard]] static int put_header(struct writer *w, struct vxc_error *err)
 {
     struct vxc_buffer bytes = {0};
     int rv = vxc_snapshot_header_encode(w->info, &bytes);
@@ -43,7 +44,7 @@ static int put_header(struct writer *w, struct vxc_error *err)
     return rv;
 }
 
-static int put_chunk(struct writer *w, uint32_t raw_size, struct vxc_error *err)
+[[nodiscard]] static int put_chunk(struct writer *w, uint32_t raw_size, struct vxc_error *err)
 {
     struct vxc_snapshot_chunk chunk = {.number = (uint32_t)w->info->chunks, .raw_size = raw_size};
     uint8_t *stored = w->stored + VXC_SNAPSHOT_CHUNK_HEAD_SIZE;
@@ -61,7 +62,7 @@ static int put_chunk(struct writer *w, uint32_t raw_size, struct vxc_error *err)
     return put_and_hash(w, w->stored, VXC_SNAPSHOT_CHUNK_HEAD_SIZE + chunk.stored_size, err);
 }
 
-static int report_written(struct writer *w, uint64_t expected, struct vxc_error *err)
+[[nodiscard]] static int report_written(struct writer *w, uint64_t expected, struct vxc_error *err)
 {
     const uint64_t done = w->info->raw_bytes;
 
@@ -69,7 +70,7 @@ static int report_written(struct writer *w, uint64_t expected, struct vxc_error 
                                         done < expected ? expected : done, err);
 }
 
-static int put_chunks(struct writer *w, struct vxc_error *err)
+[[nodiscard]] static int put_chunks(struct writer *w, struct vxc_error *err)
 {
     size_t size = w->info->chunk_size;
     int rv = 0;
@@ -87,7 +88,7 @@ static int put_chunks(struct writer *w, struct vxc_error *err)
     return rv != 0 ? rv : report_written(w, 0, err); /* the total is now exact */
 }
 
-static int put_trailer(struct writer *w, struct vxc_error *err)
+[[nodiscard]] static int put_trailer(struct writer *w, struct vxc_error *err)
 {
     struct vxc_buffer bytes = {0};
     int rv = vxc_snapshot_trailer_begin(w->info, &bytes);
@@ -107,7 +108,7 @@ static int put_trailer(struct writer *w, struct vxc_error *err)
     return rv;
 }
 
-static int write_all(struct writer *w, struct vxc_error *err)
+[[nodiscard]] static int write_all(struct writer *w, struct vxc_error *err)
 {
     int rv;
 

@@ -15,7 +15,8 @@ enum {
     LEAD_BYTES = 4 * PIPE_SIZE,
 };
 
-static int copy_error(const struct vxc_compact_copy *copy, int rc, struct vxc_error *err)
+[[nodiscard]] static int copy_error(const struct vxc_compact_copy *copy, int rc,
+                                    struct vxc_error *err)
 {
     return vxc_store_set_error(copy->store, err, rc, "copy the state");
 }
@@ -33,7 +34,7 @@ static void *run_copy(void *data)
     return NULL;
 }
 
-static int start_copy_thread(struct vxc_compact_copy *copy, struct vxc_error *err)
+[[nodiscard]] static int start_copy_thread(struct vxc_compact_copy *copy, struct vxc_error *err)
 {
     int ends[2];
     int rc;
@@ -55,7 +56,8 @@ static int start_copy_thread(struct vxc_compact_copy *copy, struct vxc_error *er
 }
 
 /* Waits for the first bytes or EOF, after which the copy's transaction has begun or never will. */
-static int await_first_bytes(const struct vxc_compact_copy *copy, struct vxc_error *err)
+[[nodiscard]] static int await_first_bytes(const struct vxc_compact_copy *copy,
+                                           struct vxc_error *err)
 {
     struct pollfd ready = {.fd = copy->read_fd, .events = POLLIN};
 
@@ -67,7 +69,7 @@ static int await_first_bytes(const struct vxc_compact_copy *copy, struct vxc_err
     return 0;
 }
 
-static int begin_verification(struct vxc_compact_copy *copy, struct vxc_error *err)
+[[nodiscard]] static int begin_verification(struct vxc_compact_copy *copy, struct vxc_error *err)
 {
     MDB_txn *txn;
     const int rc = vxc_lmdb_begin(copy->store->env, MDB_RDONLY, &txn);

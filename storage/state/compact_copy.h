@@ -25,12 +25,12 @@ struct vxc_compact_copy {
 
 /* Begins to copy the last commit. It returns when the first bytes are available; until then, no
  * thread may commit or close the environment. After a failure, no copy is in progress. */
-int vxc_compact_copy_begin(struct vxc_compact_copy *copy, struct vxc_store *store,
-                           struct vxc_error *err);
+[[nodiscard]] int vxc_compact_copy_begin(struct vxc_compact_copy *copy, struct vxc_store *store,
+                                         struct vxc_error *err);
 
 /* Reads the next `size` bytes. *got is smaller only at the end of the copy. VXC_ECORRUPT. */
-int vxc_compact_copy_read(struct vxc_compact_copy *copy, void *data, size_t size, size_t *got,
-                          struct vxc_error *err);
+[[nodiscard]] int vxc_compact_copy_read(struct vxc_compact_copy *copy, void *data, size_t size,
+                                        size_t *got, struct vxc_error *err);
 
 /* Releases the copy, and cancels it if unfinished. May be called at any time after it has begun. */
 void vxc_compact_copy_end(struct vxc_compact_copy *copy);

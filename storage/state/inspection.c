@@ -72,7 +72,7 @@ bool vxc_inspection_is_valid(struct vxc_inspection *i)
 
 /* ---- opening ---- */
 
-static int open_env_and_begin_read(struct vxc_inspection *i)
+[[nodiscard]] static int open_env_and_begin_read(struct vxc_inspection *i)
 {
     const unsigned flags = MDB_RDONLY | MDB_NOTLS | MDB_NORDAHEAD;
     int rc = vxc_lmdb_open(i->path, flags, 0, &i->env, &i->env_pid);
@@ -84,7 +84,7 @@ static int open_env_and_begin_read(struct vxc_inspection *i)
     return rc != 0 ? rc : vxc_lmdb_begin(i->env, MDB_RDONLY, &i->txn);
 }
 
-static int open_files(struct vxc_inspection *i, struct vxc_error *err)
+[[nodiscard]] static int open_files(struct vxc_inspection *i, struct vxc_error *err)
 {
     struct vxc_pages_meta meta;
     int rv = vxc_verify_state_exists(i->path, err);
@@ -123,7 +123,8 @@ static bool was_replaced(const struct vxc_inspection *i, int directory)
            (lock != NULL && compare_file_identity(i->lock_path, vxc_lmdb_lock_fd(lock)) != SAME);
 }
 
-static int open_and_detect_replacement(struct vxc_inspection *i, struct vxc_error *err)
+[[nodiscard]] static int open_and_detect_replacement(struct vxc_inspection *i,
+                                                     struct vxc_error *err)
 {
     const int directory = open(i->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     int rv = open_files(i, err);

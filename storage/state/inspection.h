@@ -18,15 +18,16 @@ struct vxc_inspection;
 
 /* Opens the state in the directory `path`, which must not be open in this process. Reads only the
  * meta pages. The errors are those of verify.h, and VXC_EBUSY if the files were being replaced. */
-int vxc_inspection_open(const char *path, struct vxc_inspection **inspection,
-                        struct vxc_error *err);
+[[nodiscard]] int vxc_inspection_open(const char *path, struct vxc_inspection **inspection,
+                                      struct vxc_error *err);
 
 /* Returns 0 if the view has a reader slot in lock.mdb, and otherwise the errno value of opening
  * that file. */
 int vxc_inspection_lock_file_errno(const struct vxc_inspection *inspection);
 
 /* Verifies the latest commit, like vxc_verify_state(). */
-int vxc_inspection_verify(const struct vxc_inspection *inspection, struct vxc_error *err);
+[[nodiscard]] int vxc_inspection_verify(const struct vxc_inspection *inspection,
+                                        struct vxc_error *err);
 
 /* Returns the borrowed environment. Its transactions are valid as long as the view is. */
 struct MDB_env *vxc_inspection_env(const struct vxc_inspection *inspection);

@@ -49,7 +49,7 @@ struct checksum_tally {
     struct vxc_verify_report report;
 };
 
-static int check_object_digest(struct checksum_tally *t, struct vxc_error *err)
+[[nodiscard]] static int check_object_digest(struct checksum_tally *t, struct vxc_error *err)
 {
     if (!t->object_open) {
         return 0;
@@ -76,7 +76,8 @@ static enum vxc_database find_database(struct vxc_slice name)
     return (enum vxc_database)db;
 }
 
-static int enter_database(struct checksum_tally *t, struct vxc_slice name, struct vxc_error *err)
+[[nodiscard]] static int enter_database(struct checksum_tally *t, struct vxc_slice name,
+                                        struct vxc_error *err)
 {
     enum vxc_database db;
     int rv;
@@ -141,8 +142,9 @@ static void add_row_to_weighted_sum(struct checksum_tally *t, struct vxc_slice k
     }
 }
 
-static int tally_object_row(struct checksum_tally *t, struct vxc_slice key, struct vxc_slice body,
-                            uint64_t checksum, struct vxc_error *err)
+[[nodiscard]] static int tally_object_row(struct checksum_tally *t, struct vxc_slice key,
+                                          struct vxc_slice body, uint64_t checksum,
+                                          struct vxc_error *err)
 {
     uint64_t id;
 
@@ -176,8 +178,9 @@ static int tally_object_row(struct checksum_tally *t, struct vxc_slice key, stru
     return 0;
 }
 
-static int tally_meta_row(struct checksum_tally *t, struct vxc_slice key, struct vxc_slice body,
-                          uint64_t checksum, struct vxc_error *err)
+[[nodiscard]] static int tally_meta_row(struct checksum_tally *t, struct vxc_slice key,
+                                        struct vxc_slice body, uint64_t checksum,
+                                        struct vxc_error *err)
 {
     if (vxc_slice_equal(key, vxc_slice_of_string(VXC_STORE_KEY_COMMIT))) {
         t->commit_seen = true;
@@ -191,8 +194,8 @@ static int tally_meta_row(struct checksum_tally *t, struct vxc_slice key, struct
     return 0;
 }
 
-static int on_row(void *data, struct vxc_slice database, struct vxc_slice key,
-                  struct vxc_slice value, struct vxc_error *err)
+[[nodiscard]] static int on_row(void *data, struct vxc_slice database, struct vxc_slice key,
+                                struct vxc_slice value, struct vxc_error *err)
 {
     struct checksum_tally *t = data;
     struct vxc_slice body;
@@ -228,7 +231,8 @@ static int on_row(void *data, struct vxc_slice database, struct vxc_slice key,
     return 0;
 }
 
-static int compare_sums(struct checksum_tally *t, const char *path, struct vxc_error *err)
+[[nodiscard]] static int compare_sums(struct checksum_tally *t, const char *path,
+                                      struct vxc_error *err)
 {
     int rv = check_object_digest(t, err);
 
@@ -266,9 +270,10 @@ static bool needs_key_order(void *data, struct vxc_slice database)
     return t->balance == NULL || find_database(database) == VXC_DB_GARBAGE;
 }
 
-static int verify_commit(struct vxc_mapped_file file, const char *path,
-                         const struct vxc_pages_meta *meta, struct vxc_pages_copy *copy,
-                         struct vxc_verify_report *report, struct vxc_error *err)
+[[nodiscard]] static int verify_commit(struct vxc_mapped_file file, const char *path,
+                                       const struct vxc_pages_meta *meta,
+                                       struct vxc_pages_copy *copy,
+                                       struct vxc_verify_report *report, struct vxc_error *err)
 {
     struct weighted_digest_check balance = {0};
     struct checksum_tally t = {.balance = &balance, .db = VXC_DB_COUNT};
@@ -354,7 +359,7 @@ struct vxc_verify_walk *vxc_verify_walk_begin(const struct vxc_store *store, MDB
     return walk;
 }
 
-static int open_database(struct vxc_verify_walk *w)
+[[nodiscard]] static int open_database(struct vxc_verify_walk *w)
 {
     MDB_stat stat;
     const int rc = mdb_stat(w->txn, w->store->dbis[w->db], &stat);
@@ -375,7 +380,7 @@ static uint64_t estimate_copy_offset(const struct vxc_verify_walk *w)
     return w->first_byte + (uint64_t)((double)(w->ahead.pages - w->first_page) * w->bytes_per_page);
 }
 
-static int verify_next_row(struct vxc_verify_walk *w, struct vxc_error *err)
+[[nodiscard]] static int verify_next_row(struct vxc_verify_walk *w, struct vxc_error *err)
 {
     const char *name = vxc_database_name(w->db);
     MDB_val k, v;
@@ -454,7 +459,7 @@ int vxc_verify_state(const char *path, struct vxc_verify_report *report, struct 
 
 /* ---- presence of a state ---- */
 
-static int directory_is_empty(const char *path, bool *empty, struct vxc_error *err)
+[[nodiscard]] static int directory_is_empty(const char *path, bool *empty, struct vxc_error *err)
 {
     DIR *dir = opendir(path);
     const struct dirent *entry;

@@ -20,7 +20,8 @@ struct vxc_verify_report {
 /* Verifies the state in the directory `path`, which must not be open in this process. Fails with
  * VXC_ECORRUPT (naming the file, and the offset or the database and key), VXC_ENOTFOUND if there is
  * no state, VXC_EFOREIGN, VXC_EVERSION or VXC_EIO. */
-int vxc_verify_state(const char *path, struct vxc_verify_report *report, struct vxc_error *err);
+[[nodiscard]] int vxc_verify_state(const char *path, struct vxc_verify_report *report,
+                                   struct vxc_error *err);
 
 /* Polled on the caller's thread while the child runs. */
 struct vxc_verify_cancel {
@@ -30,16 +31,17 @@ struct vxc_verify_cancel {
 
 /* Like vxc_verify_state(), for an open state file; also VXC_ECANCELED. `path` is for messages.
  * `cancel` may be NULL. */
-int vxc_verify_file_in_child(int fd, const char *path, const struct vxc_verify_cancel *cancel,
-                             struct vxc_verify_report *report, struct vxc_error *err);
+[[nodiscard]] int vxc_verify_file_in_child(int fd, const char *path,
+                                           const struct vxc_verify_cancel *cancel,
+                                           struct vxc_verify_report *report, struct vxc_error *err);
 
 /* Verifies without a child process, for a file that this process has just written. `path` is for
  * messages. */
-int vxc_verify_file(int fd, const char *path, struct vxc_verify_report *report,
-                    struct vxc_error *err);
+[[nodiscard]] int vxc_verify_file(int fd, const char *path, struct vxc_verify_report *report,
+                                  struct vxc_error *err);
 
 /* Checks only that a state exists. VXC_ENOTFOUND if the directory is missing or empty, VXC_ECORRUPT
  * if it has other files but no data.mdb. */
-int vxc_verify_state_exists(const char *path, struct vxc_error *err);
+[[nodiscard]] int vxc_verify_state_exists(const char *path, struct vxc_error *err);
 
 #endif

@@ -95,7 +95,7 @@ static bool is_crash_signal(int number)
            number == SIGILL;
 }
 
-static int reap_child(pid_t child)
+[[nodiscard]] static int reap_child(pid_t child)
 {
     int status = 0;
 
@@ -104,8 +104,8 @@ static int reap_child(pid_t child)
     return status;
 }
 
-static int collect_result(pid_t child, int in, const char *path, struct vxc_verify_report *report,
-                          struct vxc_error *err)
+[[nodiscard]] static int collect_result(pid_t child, int in, const char *path,
+                                        struct vxc_verify_report *report, struct vxc_error *err)
 {
     struct child_result child_result;
     bool is_complete = read_child_result(in, &child_result);

@@ -201,7 +201,8 @@ static void on_notice(void *data, const struct vxc_notice *notice)
 
 /* ---- requests ---- */
 
-static int create_client(struct vxc_status_poll *poller, struct vxc_status_poll_row *row)
+[[nodiscard]] static int create_client(struct vxc_status_poll *poller,
+                                       struct vxc_status_poll_row *row)
 {
     struct vxc_client_options options = vxc_client_options();
 
@@ -223,7 +224,8 @@ static int create_client(struct vxc_status_poll *poller, struct vxc_status_poll_
     return rv;
 }
 
-static int ensure_client(struct vxc_status_poll *poller, struct vxc_status_poll_row *row)
+[[nodiscard]] static int ensure_client(struct vxc_status_poll *poller,
+                                       struct vxc_status_poll_row *row)
 {
     if (row->must_reconnect) {
         vxc_status_poll_disconnect(row);

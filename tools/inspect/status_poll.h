@@ -78,14 +78,17 @@ bool vxc_status_poll_is_endpoint(const struct vxc_status_poll *poller, const cha
 
 /* Requests the node's status unless a request is in flight. Returns 0, or a VXC_E* code that is
  * also recorded in the row. */
-int vxc_status_poll_request(struct vxc_status_poll *poller, struct vxc_status_poll_row *row);
+[[nodiscard]] int vxc_status_poll_request(struct vxc_status_poll *poller,
+                                          struct vxc_status_poll_row *row);
 /* Sends a stale read on the row's connection, with the poller's timeout. Send it before
  * vxc_status_poll_request(), which reports a failure of the connection. on_reply runs at most once,
  * during a dispatch, and not if the connection is replaced first. Returns 0 or a VXC_E* code. */
 typedef void (*vxc_status_poll_reply_cb)(struct vxc_status_poll_row *row,
                                          const struct vxc_reply *reply);
-int vxc_status_poll_submit(struct vxc_status_poll *poller, struct vxc_status_poll_row *row,
-                           struct vxc_request request, vxc_status_poll_reply_cb on_reply);
+[[nodiscard]] int vxc_status_poll_submit(struct vxc_status_poll *poller,
+                                         struct vxc_status_poll_row *row,
+                                         struct vxc_request request,
+                                         vxc_status_poll_reply_cb on_reply);
 /* Processes responses and timeouts without blocking. */
 void vxc_status_poll_dispatch(struct vxc_status_poll *poller);
 /* Whether any request is in flight. */

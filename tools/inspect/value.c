@@ -286,7 +286,7 @@ bool vxc_value_is_json(const struct vxc_value *value)
            vxc_value_is_web_session(value) || vxc_value_is_retired_session_id(value);
 }
 
-static int append_character(uint32_t point, struct vxc_buffer *out)
+[[nodiscard]] static int append_character(uint32_t point, struct vxc_buffer *out)
 {
     char text[16];
     const size_t size = vxc_unicode_is_surrogate(point)
@@ -296,7 +296,7 @@ static int append_character(uint32_t point, struct vxc_buffer *out)
     return vxc_buffer_append(out, text, size);
 }
 
-static int append_utf16(struct vxc_slice bytes, size_t end, struct vxc_buffer *out)
+[[nodiscard]] static int append_utf16(struct vxc_slice bytes, size_t end, struct vxc_buffer *out)
 {
     int rv = VXC_OK;
 
@@ -311,7 +311,7 @@ static int append_utf16(struct vxc_slice bytes, size_t end, struct vxc_buffer *o
     return rv;
 }
 
-static int append_uuid_text(const uint8_t halves[UUID_SIZE], struct vxc_buffer *out)
+[[nodiscard]] static int append_uuid_text(const uint8_t halves[UUID_SIZE], struct vxc_buffer *out)
 {
     char text[] = UUID_TEXT;
 
@@ -337,7 +337,8 @@ static bool is_text(struct vxc_slice bytes)
 }
 
 /* May stop once `out` has more than `end` bytes. */
-static int append_text(const struct vxc_value *value, size_t end, struct vxc_buffer *out)
+[[nodiscard]] static int append_text(const struct vxc_value *value, size_t end,
+                                     struct vxc_buffer *out)
 {
     const struct vxc_slice payload = value->payload;
     const bool valid = value->problem == NULL;
@@ -389,7 +390,7 @@ int vxc_value_text(const struct vxc_value *value, size_t size_max, struct vxc_bu
 
 /* ---- encoding ---- */
 
-static int append_real(struct vxc_slice text, bool single, struct vxc_buffer *out)
+[[nodiscard]] static int append_real(struct vxc_slice text, bool single, struct vxc_buffer *out)
 {
     char *copy = strndup((const char *)text.data, text.size);
     char java[VXC_VALUE_REAL_SIZE];
@@ -407,7 +408,7 @@ static int append_real(struct vxc_slice text, bool single, struct vxc_buffer *ou
     return vxc_buffer_append(out, java, strlen(java));
 }
 
-static int append_uuid(struct vxc_slice text, struct vxc_buffer *out)
+[[nodiscard]] static int append_uuid(struct vxc_slice text, struct vxc_buffer *out)
 {
     uint8_t stored[sizeof uuid_header - 1 + UUID_SIZE] = {0};
     uint8_t *halves = stored + sizeof uuid_header - 1;
@@ -428,8 +429,8 @@ static int append_uuid(struct vxc_slice text, struct vxc_buffer *out)
     return text.size > 0 ? VXC_EINVAL : vxc_buffer_append(out, stored, sizeof stored);
 }
 
-static int append_payload(const struct java_type *type, struct vxc_slice text, bool element,
-                          struct vxc_buffer *out)
+[[nodiscard]] static int append_payload(const struct java_type *type, struct vxc_slice text,
+                                        bool element, struct vxc_buffer *out)
 {
     struct vxc_value value = {.payload = text};
     char digits[24];

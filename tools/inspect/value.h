@@ -39,7 +39,8 @@ const char *vxc_value_type(const struct vxc_value *value, char name[VXC_VALUE_TY
  * session as a JSON object, and "(12 bytes)" for anything else. The result is UTF-8, but may have
  * control characters. Beyond size_max bytes it is truncated and ends with an ellipsis. 0 or
  * VXC_ENOMEM. */
-int vxc_value_text(const struct vxc_value *value, size_t size_max, struct vxc_buffer *out);
+[[nodiscard]] int vxc_value_text(const struct vxc_value *value, size_t size_max,
+                                 struct vxc_buffer *out);
 
 /* Whether vxc_value_text() without a limit yields a JSON object or array. */
 bool vxc_value_is_json(const struct vxc_value *value);
@@ -52,12 +53,13 @@ char vxc_value_tag_of(struct vxc_slice name);
 /* Appends the bytes that Java writes for `text` as the type `tag`. An `element` is a member of a
  * set, or a key or value of a multimap, whose JSON is normalized and has sorted fields. 0,
  * VXC_EINVAL if the type cannot hold the text (nothing is appended), or VXC_ENOMEM. */
-int vxc_value_encode(char tag, struct vxc_slice text, bool element, struct vxc_buffer *out);
+[[nodiscard]] int vxc_value_encode(char tag, struct vxc_slice text, bool element,
+                                   struct vxc_buffer *out);
 
 /* Sets *prefix to the stored prefix of the keys with this tag whose text begins with `typed`. With
  * tag 0, the prefix is `typed` itself. 0, VXC_ENOMEM, or VXC_EINVAL if there is nothing to search:
  * the prefix for tag 0 covers these keys, or `typed` is not a whole UUID. */
-int vxc_value_key_prefix(char tag, struct vxc_slice typed, struct vxc_buffer *prefix);
+[[nodiscard]] int vxc_value_key_prefix(char tag, struct vxc_slice typed, struct vxc_buffer *prefix);
 
 /* Iterates over the stored keys that a user may mean by `typed`: "color" is s:color, and "17" is
  * s:17, l:17, i:17 and so on. `typed` itself is not among them. *position is 0 before the first

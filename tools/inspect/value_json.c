@@ -245,7 +245,7 @@ int vxc_value_json_unquote(struct vxc_slice string, struct vxc_buffer *out)
 }
 
 /* `inside` excludes the quotes. */
-static int write_string(struct vxc_slice inside, struct vxc_buffer *out)
+[[nodiscard]] static int write_string(struct vxc_slice inside, struct vxc_buffer *out)
 {
     struct vxc_reader r = vxc_reader(inside);
     int rv = vxc_buffer_put_u8(out, '"');
@@ -311,9 +311,9 @@ static int compare_fields(const void *left, const void *right)
     return order != 0 ? order : (a->value.data > b->value.data) - (a->value.data < b->value.data);
 }
 
-static int write_normalized(struct vxc_slice json, struct vxc_buffer *out);
+[[nodiscard]] static int write_normalized(struct vxc_slice json, struct vxc_buffer *out);
 
-static int write_container(struct vxc_slice json, struct vxc_buffer *out)
+[[nodiscard]] static int write_container(struct vxc_slice json, struct vxc_buffer *out)
 {
     const bool object = json.data[0] == '{';
     struct vxc_buffer list = {0};

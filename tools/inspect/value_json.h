@@ -14,11 +14,12 @@ char vxc_value_json_kind(struct vxc_slice text);
 /* Appends valid JSON without white space and comments. If `normalize` is set, it appends what
  * Elements.java stores: sorted fields, no duplicates, and Java's form of strings and numbers. 0 or
  * VXC_ENOMEM. */
-int vxc_value_json_write(struct vxc_slice text, bool normalize, struct vxc_buffer *out);
+[[nodiscard]] int vxc_value_json_write(struct vxc_slice text, bool normalize,
+                                       struct vxc_buffer *out);
 
 /* Appends the characters of a valid JSON string. 0, VXC_EINVAL for an unpaired surrogate, or
  * VXC_ENOMEM. */
-int vxc_value_json_unquote(struct vxc_slice string, struct vxc_buffer *out);
+[[nodiscard]] int vxc_value_json_unquote(struct vxc_slice string, struct vxc_buffer *out);
 
 /* The result of Double.toString(), or of Float.toString() if `single` is set. Returns `text`. */
 constexpr unsigned VXC_VALUE_REAL_SIZE = 40;

@@ -10,12 +10,13 @@ bool vxc_value_is_web_session(const struct vxc_value *value);
 
 /* Appends a session as JSON. An object of an application class stores no length, so everything
  * after it is shown only as a size. Stops early once `out` has size_max bytes. 0 or VXC_ENOMEM. */
-int vxc_value_web_session_text(const struct vxc_value *value, size_t size_max,
-                               struct vxc_buffer *out);
+[[nodiscard]] int vxc_value_web_session_text(const struct vxc_value *value, size_t size_max,
+                                             struct vxc_buffer *out);
 
 /* Recognize and format the untagged record that BopSessionStore keeps for a deleted or regenerated
  * id. */
 bool vxc_value_is_retired_session_id(const struct vxc_value *value);
-int vxc_value_retired_session_id_text(const struct vxc_value *value, struct vxc_buffer *out);
+[[nodiscard]] int vxc_value_retired_session_id_text(const struct vxc_value *value,
+                                                    struct vxc_buffer *out);
 
 #endif

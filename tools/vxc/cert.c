@@ -9,7 +9,7 @@
 #include <string.h>
 #include <time.h>
 
-static int parse_days(const struct vxc_cli *cli, unsigned *days)
+[[nodiscard]] static int parse_days(const struct vxc_cli *cli, unsigned *days)
 {
     uint64_t count;
     const int rv = vxc_cli_parse_count(cli, VXC_OPTION_DAYS, 1, VXC_TLS_DAYS_MAX,
@@ -19,7 +19,7 @@ static int parse_days(const struct vxc_cli *cli, unsigned *days)
     return rv;
 }
 
-static int fail(const struct vxc_cli *cli, int code, const struct vxc_error *err)
+[[nodiscard]] static int fail(const struct vxc_cli *cli, int code, const struct vxc_error *err)
 {
     return vxc_cli_fail(cli, vxc_cli_exit_status(cli, code), "%s", err->text);
 }
@@ -159,7 +159,8 @@ static bool certificate_has_name(const struct vxc_tls_certificate *cert, const c
 }
 
 /* A renewal keeps the key, so revoking the previous certificate would lock its owner out. */
-static int confirm_revocation(struct vxc_cli *cli, const struct vxc_tls_certificate *cert)
+[[nodiscard]] static int confirm_revocation(struct vxc_cli *cli,
+                                            const struct vxc_tls_certificate *cert)
 {
     static const char risk[] =
         "this command authenticates with the same key, and would lock itself out; switch to a new "
@@ -195,8 +196,8 @@ static int confirm_revocation(struct vxc_cli *cli, const struct vxc_tls_certific
 /* Revokes a certificate by creating the special user `name`, and its key by listing `key` among
  * that user's certificate names. If another entry has revoked the key, sets *without_key and
  * revokes only the certificate. */
-static int send_revocation(struct vxc_cli *cli, const char *name, const char *key,
-                           bool *without_key)
+[[nodiscard]] static int send_revocation(struct vxc_cli *cli, const char *name, const char *key,
+                                         bool *without_key)
 {
     struct vxc_request request = vxc_request(VXC_CALL_USER_SET);
     char key_name[sizeof VXC_USER_KEY_PREFIX + VXC_TLS_FINGERPRINT_TEXT_SIZE];

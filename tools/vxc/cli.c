@@ -237,7 +237,7 @@ int vxc_cli_parse_lease(const struct vxc_cli *cli, uint32_t *lease_ms)
 
 /* ---- the connection ---- */
 
-static int find_endpoints(struct vxc_cli *cli)
+[[nodiscard]] static int find_endpoints(struct vxc_cli *cli)
 {
     const char *text = cli->value[VXC_OPTION_ENDPOINTS];
     const int rv = vxc_context_check(cli);
@@ -412,7 +412,7 @@ int vxc_cli_confirm(struct vxc_cli *cli)
 
 /* ---- input ---- */
 
-static int reserve_input_buffer(struct vxc_cli *cli, struct vxc_buffer **input)
+[[nodiscard]] static int reserve_input_buffer(struct vxc_cli *cli, struct vxc_buffer **input)
 {
     if (cli->inputs_count == sizeof cli->inputs / sizeof cli->inputs[0]) {
         return vxc_cli_fail(cli, VXC_EXIT_USAGE, "too many values read from files");
@@ -426,7 +426,8 @@ static struct vxc_bytes bytes_of(const struct vxc_buffer *input)
     return vxc_bytes(input->data == NULL ? "" : (const void *)input->data, input->size);
 }
 
-static int read_stream(struct vxc_cli *cli, FILE *file, const char *name, struct vxc_bytes *bytes)
+[[nodiscard]] static int read_stream(struct vxc_cli *cli, FILE *file, const char *name,
+                                     struct vxc_bytes *bytes)
 {
     struct vxc_buffer *input = NULL;
     const int rv = reserve_input_buffer(cli, &input);

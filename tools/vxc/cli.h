@@ -309,47 +309,49 @@ void vxc_cli_print_verbose(const struct vxc_cli *cli, const char *format, ...)
 void vxc_cli_warn(const char *format, ...)
     __attribute__((format(printf, 1, 2))); /* even with --quiet */
 /* Prints "vxc: <command>: <cause>" and returns `status`. */
-int vxc_cli_fail(const struct vxc_cli *cli, int status, const char *format, ...)
+[[nodiscard]] int vxc_cli_fail(const struct vxc_cli *cli, int status, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 /* Prints a VXC_E* error and its remedy. Returns the matching exit status. */
-int vxc_cli_fail_code(const struct vxc_cli *cli, int code, const char *text);
-int vxc_cli_exit_status(const struct vxc_cli *cli, int code);
+[[nodiscard]] int vxc_cli_fail_code(const struct vxc_cli *cli, int code, const char *text);
+[[nodiscard]] int vxc_cli_exit_status(const struct vxc_cli *cli, int code);
 
 /* ---- option values: return 0, or VXC_EXIT_USAGE after a message ---- */
 
-int vxc_cli_parse_count(const struct vxc_cli *cli, enum vxc_option_id id, uint64_t min,
-                        uint64_t max, uint64_t fallback, uint64_t *count);
-int vxc_cli_parse_duration(const struct vxc_cli *cli, enum vxc_option_id id, uint64_t fallback,
-                           uint64_t *ms);
-int vxc_cli_parse_lease(const struct vxc_cli *cli, uint32_t *lease_ms);
+[[nodiscard]] int vxc_cli_parse_count(const struct vxc_cli *cli, enum vxc_option_id id,
+                                      uint64_t min, uint64_t max, uint64_t fallback,
+                                      uint64_t *count);
+[[nodiscard]] int vxc_cli_parse_duration(const struct vxc_cli *cli, enum vxc_option_id id,
+                                         uint64_t fallback, uint64_t *ms);
+[[nodiscard]] int vxc_cli_parse_lease(const struct vxc_cli *cli, uint32_t *lease_ms);
 
 /* ---- the connection ---- */
 
 /* Creates the client, without a connection yet. Returns 0, or an exit status after a message. */
-int vxc_cli_ensure_client(struct vxc_cli *cli);
+[[nodiscard]] int vxc_cli_ensure_client(struct vxc_cli *cli);
 /* The notice callback for every client of a command. */
 void vxc_cli_on_notice(void *cli, const struct vxc_notice *notice);
 /* Sends a request and waits for the reply, which stays valid until the next call. Returns 0, or an
  * exit status after a message. */
-int vxc_cli_call(struct vxc_cli *cli, const struct vxc_request *request, struct vxc_reply *reply);
+[[nodiscard]] int vxc_cli_call(struct vxc_cli *cli, const struct vxc_request *request,
+                               struct vxc_reply *reply);
 /* The request flags of a read that honors --max-staleness. vxc_cli_call() adds them. */
 unsigned vxc_cli_read_flags(const struct vxc_cli *cli);
 /* Reads a number from the node's status; 0 if absent. Returns like vxc_cli_call(). */
-int vxc_cli_status_number(struct vxc_cli *cli, const char *name, uint64_t *number);
-int vxc_cli_open_session(struct vxc_cli *cli, uint32_t timeout_ms);
+[[nodiscard]] int vxc_cli_status_number(struct vxc_cli *cli, const char *name, uint64_t *number);
+[[nodiscard]] int vxc_cli_open_session(struct vxc_cli *cli, uint32_t timeout_ms);
 /* Prompts for confirmation on a terminal, else requires --yes. Returns 0 or an exit status. */
-int vxc_cli_confirm(struct vxc_cli *cli);
+[[nodiscard]] int vxc_cli_confirm(struct vxc_cli *cli);
 /* Whether stdin and stderr are terminals. */
 bool vxc_cli_can_prompt(void);
 /* Asks the question on the terminal. Returns 0 for yes, else VXC_EXIT_UNSAFE after a message. */
-int vxc_cli_prompt(const struct vxc_cli *cli, const char *question);
+[[nodiscard]] int vxc_cli_prompt(const struct vxc_cli *cli, const char *question);
 
 /* Waits for `fd` (-1 = none), server input or the timeout (-1 = none), and dispatches the server
  * input. Returns true if `fd` is readable. */
 bool vxc_cli_poll(struct vxc_cli *cli, int fd, int64_t timeout_ms);
 /* Redirects SIGINT, SIGTERM, SIGHUP (unless ignored) and `extra_signal` (0 = none) to a
  * signalfd. */
-int vxc_cli_open_signal_fd(struct vxc_cli *cli, int extra_signal, int *fd);
+[[nodiscard]] int vxc_cli_open_signal_fd(struct vxc_cli *cli, int extra_signal, int *fd);
 /* Whether the signal is ignored, as SIGHUP is under nohup. */
 bool vxc_cli_signal_is_ignored(int number);
 
@@ -357,15 +359,16 @@ bool vxc_cli_signal_is_ignored(int number);
 
 /* Converts an argument to bytes: literally, from base64, or from stdin for "-". The bytes stay
  * valid until the command finishes. */
-int vxc_cli_argument_bytes(struct vxc_cli *cli, const char *argument, bool base64, bool allow_stdin,
-                           struct vxc_bytes *bytes);
-int vxc_cli_read_file(struct vxc_cli *cli, const char *path, struct vxc_bytes *bytes);
+[[nodiscard]] int vxc_cli_argument_bytes(struct vxc_cli *cli, const char *argument, bool base64,
+                                         bool allow_stdin, struct vxc_bytes *bytes);
+[[nodiscard]] int vxc_cli_read_file(struct vxc_cli *cli, const char *path, struct vxc_bytes *bytes);
 
 /* ---- single-request commands (simple.c) ---- */
 
-int vxc_cli_run_single_request(struct vxc_cli *cli);
+[[nodiscard]] int vxc_cli_run_single_request(struct vxc_cli *cli);
 /* Prints a listing (listing.c). With `namespace_missing`, prints no rows and sends no request. */
-int vxc_cli_list(struct vxc_cli *cli, const struct vxc_request *request, bool namespace_missing);
+[[nodiscard]] int vxc_cli_list(struct vxc_cli *cli, const struct vxc_request *request,
+                               bool namespace_missing);
 /* Prints the log index of a write, in JSON output only. */
 void vxc_cli_show_write_index(struct vxc_cli *cli, const struct vxc_reply *reply);
 /* Prints one number, which JSON output calls `name`. */
@@ -375,10 +378,11 @@ typedef void (*vxc_cli_row_cb)(struct vxc_cli *cli, struct vxc_bytes first,
 typedef bool (*vxc_cli_select_cb)(struct vxc_cli *cli, void *data, struct vxc_bytes first,
                                   struct vxc_bytes second);
 /* Reads pages of rows and calls on_row for each, until --limit is reached. */
-int vxc_cli_for_each_row(struct vxc_cli *cli, struct vxc_request *request, vxc_cli_row_cb on_row);
+[[nodiscard]] int vxc_cli_for_each_row(struct vxc_cli *cli, struct vxc_request *request,
+                                       vxc_cli_row_cb on_row);
 /* Like vxc_cli_for_each_row(), but only rows that `select` accepts count toward --limit. */
-int vxc_cli_select_rows(struct vxc_cli *cli, struct vxc_request *request, void *data,
-                        vxc_cli_select_cb select);
+[[nodiscard]] int vxc_cli_select_rows(struct vxc_cli *cli, struct vxc_request *request, void *data,
+                                      vxc_cli_select_cb select);
 
 /* ---- running and help (parse.c, help.c) ---- */
 
@@ -393,10 +397,10 @@ void vxc_help_command(FILE *file, const struct vxc_command_family *family,
 /* Fills in the command, options and arguments; cli->argv and cli->given_options must hold argc
  * elements. Returns 0, or VXC_EXIT_USAGE after a message. cli->command is NULL if the line names
  * none. */
-int vxc_cli_parse(struct vxc_cli *cli, int argc, char **argv);
-int vxc_cli_main(int argc, char **argv);
+[[nodiscard]] int vxc_cli_parse(struct vxc_cli *cli, int argc, char **argv);
+[[nodiscard]] int vxc_cli_main(int argc, char **argv);
 /* Runs one command. `cache` is NULL unless the process runs several. */
-int vxc_cli_run(struct vxc_client_cache *cache, int argc, char **argv);
+[[nodiscard]] int vxc_cli_run(struct vxc_client_cache *cache, int argc, char **argv);
 
 /* ---- the families ---- */
 
@@ -434,11 +438,11 @@ extern const struct vxc_cli_command vxc_version_commands[];
 extern const struct vxc_cli_command vxc_help_commands[];
 
 /* Commands implemented in separate files. */
-int vxc_run_map_import(struct vxc_cli *cli);
-int vxc_run_map_export(struct vxc_cli *cli);
-int vxc_run_lock_run(struct vxc_cli *cli);
+[[nodiscard]] int vxc_run_map_import(struct vxc_cli *cli);
+[[nodiscard]] int vxc_run_map_export(struct vxc_cli *cli);
+[[nodiscard]] int vxc_run_lock_run(struct vxc_cli *cli);
 struct vxc_dump_filter;
-int vxc_run_dump_offline(struct vxc_cli *cli, struct vxc_dump_filter *filter);
+[[nodiscard]] int vxc_run_dump_offline(struct vxc_cli *cli, struct vxc_dump_filter *filter);
 /* Prints a row unless the filter excludes it; a vxc_cli_select_cb. */
 bool vxc_dump_select(struct vxc_cli *cli, void *filter, struct vxc_bytes database,
                      struct vxc_bytes line);

@@ -203,7 +203,7 @@ static void find_explanations(const char *text, struct explanation_matches *matc
 
 /* ---- no match ---- */
 
-static int fail_no_explanation(const struct vxc_cli *cli, const char *text)
+[[nodiscard]] static int fail_no_explanation(const struct vxc_cli *cli, const char *text)
 {
     char names[WORDS_MAX][NAME_SIZE];
     const char *words[WORDS_MAX];
@@ -352,7 +352,7 @@ static void put_explanation(struct vxc_out *out, const struct vxc_catalogue_entr
     put_wrapped(out, "Action: ", row->remedy);
 }
 
-static int list_all(struct vxc_cli *cli)
+[[nodiscard]] static int list_all(struct vxc_cli *cli)
 {
     const struct vxc_catalogue_entry **rows = calloc(vxc_catalogue_count, sizeof *rows);
 

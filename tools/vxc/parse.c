@@ -196,7 +196,7 @@ static bool suggest_topic(const char *word)
     return false;
 }
 
-static int unknown_family(const char *word)
+[[nodiscard]] static int unknown_family(const char *word)
 {
     const char *words[WORDS_MAX];
     size_t count = 0;
@@ -216,7 +216,7 @@ static int unknown_family(const char *word)
     return VXC_EXIT_USAGE;
 }
 
-static int unknown_command(const struct vxc_command_family *family, const char *word)
+[[nodiscard]] static int unknown_command(const struct vxc_command_family *family, const char *word)
 {
     const char *words[WORDS_MAX];
     char prefix[64];
@@ -235,7 +235,7 @@ static int unknown_command(const struct vxc_command_family *family, const char *
     return VXC_EXIT_USAGE;
 }
 
-static int unknown_option(const struct vxc_cli *cli, const char *word)
+[[nodiscard]] static int unknown_option(const struct vxc_cli *cli, const char *word)
 {
     const char *words[WORDS_MAX];
     const char *name = word + strspn(word, "-");
@@ -274,8 +274,8 @@ static enum vxc_option_origin next_option_origin(const struct vxc_cli *cli)
     return cli->command == NULL ? VXC_ORIGIN_BEFORE_COMMAND : VXC_ORIGIN_AFTER_COMMAND;
 }
 
-static int parse_option_value(struct vxc_cli *cli, size_t id, const char *word,
-                              const char *attached, char **words, int count, int *at)
+[[nodiscard]] static int parse_option_value(struct vxc_cli *cli, size_t id, const char *word,
+                                            const char *attached, char **words, int count, int *at)
 {
     if (vxc_options[id].argument == NULL) {
         if (attached != NULL) {
@@ -301,7 +301,7 @@ static int parse_option_value(struct vxc_cli *cli, size_t id, const char *word,
     return 0;
 }
 
-static int parse_long_option(struct vxc_cli *cli, char **words, int count, int *at)
+[[nodiscard]] static int parse_long_option(struct vxc_cli *cli, char **words, int count, int *at)
 {
     const char *word = words[*at];
     const char *name = word + 2;
@@ -318,7 +318,7 @@ static int parse_long_option(struct vxc_cli *cli, char **words, int count, int *
     return unknown_option(cli, word);
 }
 
-static int parse_short_options(struct vxc_cli *cli, char **words, int count, int *at)
+[[nodiscard]] static int parse_short_options(struct vxc_cli *cli, char **words, int count, int *at)
 {
     const char *word = words[*at];
 
@@ -350,7 +350,7 @@ static bool is_option(const char *word)
 /* ---- words ---- */
 
 /* Positional words are the family, then the command, then its arguments. */
-static int parse_positional(struct vxc_cli *cli, char *word)
+[[nodiscard]] static int parse_positional(struct vxc_cli *cli, char *word)
 {
     if (cli->family == NULL) {
         cli->family = vxc_family_find(word);
@@ -370,7 +370,7 @@ static int parse_positional(struct vxc_cli *cli, char *word)
     return 0;
 }
 
-static int parse_words(struct vxc_cli *cli, int count, char **words)
+[[nodiscard]] static int parse_words(struct vxc_cli *cli, int count, char **words)
 {
     bool options_end = false;
 
@@ -397,7 +397,7 @@ static int parse_words(struct vxc_cli *cli, int count, char **words)
     return 0;
 }
 
-static int check_arguments(const struct vxc_cli *cli)
+[[nodiscard]] static int check_arguments(const struct vxc_cli *cli)
 {
     const struct vxc_cli_command *c = cli->command;
     const char *space = c->name[0] != '\0' ? " " : "";
@@ -411,7 +411,7 @@ static int check_arguments(const struct vxc_cli *cli)
     return VXC_EXIT_USAGE;
 }
 
-static int check_globals(struct vxc_cli *cli)
+[[nodiscard]] static int check_globals(struct vxc_cli *cli)
 {
     enum vxc_out_mode mode = VXC_OUT_AUTO;
     const char *output = cli->value[VXC_OPTION_OUTPUT];
@@ -437,7 +437,7 @@ static int check_globals(struct vxc_cli *cli)
 }
 
 /* Requested help goes to stdout; an incomplete command is a usage error. */
-static int show_help(const struct vxc_cli *cli)
+[[nodiscard]] static int show_help(const struct vxc_cli *cli)
 {
     const bool is_requested = vxc_cli_has(cli, VXC_OPTION_HELP);
     FILE *file = is_requested ? stdout : stderr;
@@ -468,7 +468,7 @@ static void set_message_label(struct vxc_cli *cli)
     vxc_buffer_free(&escaped);
 }
 
-static int finish_output(struct vxc_cli *cli, int status)
+[[nodiscard]] static int finish_output(struct vxc_cli *cli, int status)
 {
     const int failed = vxc_out_finish(&cli->out);
 
@@ -503,7 +503,7 @@ static bool is_cluster_read_command(const struct vxc_cli *cli)
 }
 
 /* When given to `vxc shell`, --max-staleness applies only to its read commands. */
-static int parse_max_staleness(struct vxc_cli *cli)
+[[nodiscard]] static int parse_max_staleness(struct vxc_cli *cli)
 {
     uint64_t ms;
     const int rv = vxc_cli_parse_duration(cli, VXC_OPTION_MAX_STALENESS, 0, &ms);
@@ -542,7 +542,7 @@ static void warn_of_namespace_variable(const struct vxc_cli *cli)
     vxc_buffer_free(&word);
 }
 
-static int apply_credentials_and_context(struct vxc_cli *cli)
+[[nodiscard]] static int apply_credentials_and_context(struct vxc_cli *cli)
 {
     if ((cli->command->options & VXC_OPTION_BIT(TOKEN_OUT)) != 0) {
         vxc_user_resolve_token_options(cli);
@@ -556,7 +556,7 @@ static int apply_credentials_and_context(struct vxc_cli *cli)
     return rv;
 }
 
-static int run_command(struct vxc_cli *cli)
+[[nodiscard]] static int run_command(struct vxc_cli *cli)
 {
     bool namespace_missing;
     int rv;
@@ -593,7 +593,7 @@ int vxc_cli_parse(struct vxc_cli *cli, int argc, char **argv)
     return rv != 0 || shows_help(cli) ? rv : check_arguments(cli);
 }
 
-static int run(struct vxc_cli *cli, int argc, char **argv)
+[[nodiscard]] static int run(struct vxc_cli *cli, int argc, char **argv)
 {
     int rv = vxc_cli_parse(cli, argc, argv);
 

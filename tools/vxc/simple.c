@@ -16,7 +16,7 @@
 
 /* ---- building the request ---- */
 
-static int fill_number(struct vxc_cli *cli, const char *argument, int64_t *number)
+[[nodiscard]] static int fill_number(struct vxc_cli *cli, const char *argument, int64_t *number)
 {
     if (vxc_text_i64(argument, number) != VXC_OK) {
         return vxc_cli_fail(cli, VXC_EXIT_USAGE, "\"%s\" is not a 64-bit integer", argument);
@@ -24,8 +24,8 @@ static int fill_number(struct vxc_cli *cli, const char *argument, int64_t *numbe
     return 0;
 }
 
-static int fill_field(struct vxc_cli *cli, char field, const char *argument,
-                      struct vxc_request *request)
+[[nodiscard]] static int fill_field(struct vxc_cli *cli, char field, const char *argument,
+                                    struct vxc_request *request)
 {
     const bool key64 = vxc_cli_has(cli, VXC_OPTION_KEY64);
     const bool value64 = vxc_cli_has(cli, VXC_OPTION_VALUE64);
@@ -53,7 +53,7 @@ static int fill_field(struct vxc_cli *cli, char field, const char *argument,
     }
 }
 
-static int fill_request(struct vxc_cli *cli, struct vxc_request *request)
+[[nodiscard]] static int fill_request(struct vxc_cli *cli, struct vxc_request *request)
 {
     const char *fields = cli->command->fields == NULL ? "" : cli->command->fields;
     bool value_given = strchr(fields, 'v') == NULL;
@@ -92,7 +92,7 @@ static int fill_request(struct vxc_cli *cli, struct vxc_request *request)
 
 /* ---- printing the reply ---- */
 
-static int write_file(struct vxc_cli *cli, const char *path, struct vxc_bytes bytes)
+[[nodiscard]] static int write_file(struct vxc_cli *cli, const char *path, struct vxc_bytes bytes)
 {
     FILE *file = fopen(path, "we");
 
@@ -139,7 +139,7 @@ static void show_text(struct vxc_cli *cli, struct vxc_slice value)
     vxc_buffer_free(&text);
 }
 
-static int show_value(struct vxc_cli *cli, const struct vxc_reply *reply)
+[[nodiscard]] static int show_value(struct vxc_cli *cli, const struct vxc_reply *reply)
 {
     static const char *const columns[] = {"value", NULL};
     const bool to_file =
@@ -232,7 +232,7 @@ static void show_counter(struct vxc_cli *cli, const struct vxc_reply *reply)
     vxc_out_end(&cli->out);
 }
 
-static int show_old_value_or_index(struct vxc_cli *cli, const struct vxc_reply *reply)
+[[nodiscard]] static int show_old_value_or_index(struct vxc_cli *cli, const struct vxc_reply *reply)
 {
     if (vxc_cli_has(cli, VXC_OPTION_OLD)) {
         return reply->found ? show_value(cli, reply) : VXC_EXIT_DONE; /* absence is not a failure */
@@ -241,7 +241,7 @@ static int show_old_value_or_index(struct vxc_cli *cli, const struct vxc_reply *
     return VXC_EXIT_DONE;
 }
 
-static int show_reply(struct vxc_cli *cli, const struct vxc_reply *reply)
+[[nodiscard]] static int show_reply(struct vxc_cli *cli, const struct vxc_reply *reply)
 {
     switch (cli->command->show) {
     case VXC_SHOW_VALUE:
@@ -410,7 +410,7 @@ static void show_entry(struct vxc_typed *typed, const struct vxc_request *reques
     vxc_out_end(out);
 }
 
-static int run_map_get(struct vxc_typed *typed, struct vxc_request *request)
+[[nodiscard]] static int run_map_get(struct vxc_typed *typed, struct vxc_request *request)
 {
     struct vxc_cli *cli = typed->cli;
     struct vxc_reply reply;
@@ -436,7 +436,8 @@ static int run_map_get(struct vxc_typed *typed, struct vxc_request *request)
     return show_value(cli, &reply);
 }
 
-static int run_listing(struct vxc_typed *typed, struct vxc_request *request, bool namespace_missing)
+[[nodiscard]] static int run_listing(struct vxc_typed *typed, struct vxc_request *request,
+                                     bool namespace_missing)
 {
     if (!namespace_missing && request->operation == VXC_CALL_MULTIMAP_GET &&
         switch_to_tagged_key(typed, request)) {
@@ -460,7 +461,7 @@ static bool found_no_entry(const struct vxc_cli *cli, const struct vxc_reply *re
     }
 }
 
-static int run_request(struct vxc_typed *typed, struct vxc_request *request)
+[[nodiscard]] static int run_request(struct vxc_typed *typed, struct vxc_request *request)
 {
     struct vxc_cli *cli = typed->cli;
     struct vxc_reply reply;
@@ -493,7 +494,7 @@ static int run_request(struct vxc_typed *typed, struct vxc_request *request)
     return rv;
 }
 
-static int run(struct vxc_cli *cli, bool namespace_missing)
+[[nodiscard]] static int run(struct vxc_cli *cli, bool namespace_missing)
 {
     const char *fields = cli->command->fields == NULL ? "" : cli->command->fields;
     struct vxc_request request = vxc_request(cli->command->operation);

@@ -28,7 +28,7 @@
 /* Exit statuses that operators and scripts rely on (docs/reference/events.md). */
 enum { EXIT_CONFIGURATION = 2, EXIT_REFUSED = 5, EXIT_CORRUPTION = 6 };
 
-static int exit_status(int code)
+[[nodiscard]] static int exit_status(int code)
 {
     switch (code) {
     case VXC_EINVAL:
@@ -68,7 +68,7 @@ static void print_line(int stream, const char *format, ...)
     }
 }
 
-static int fail(int code, const char *text)
+[[nodiscard]] static int fail(int code, const char *text)
 {
     const int status = exit_status(code);
     struct vxc_logger logger;
@@ -173,7 +173,7 @@ static void print_banner(struct vxc_node *node, const struct vxc_config *config)
 
 /* Called when the admin port is in use. If another process also locks the data directory, reports
  * that error instead. */
-static int explain_port_in_use(const struct vxc_config *config, struct vxc_error *err)
+[[nodiscard]] static int explain_port_in_use(const struct vxc_config *config, struct vxc_error *err)
 {
     struct vxc_identity identity;
     struct vxc_error why;
@@ -190,8 +190,8 @@ static int explain_port_in_use(const struct vxc_config *config, struct vxc_error
 
 /* The admin port opens first, so that probes are answered during the start. If its address cannot
  * be bound yet, it opens afterwards. */
-static int start(struct vxc_node *node, const struct vxc_config *config, struct admin **admin,
-                 struct vxc_error *err)
+[[nodiscard]] static int start(struct vxc_node *node, const struct vxc_config *config,
+                               struct admin **admin, struct vxc_error *err)
 {
     const int admin_rv = config->admin[0] != '\0' ? admin_start(node, config, admin, err) : 0;
     int rv;
@@ -203,7 +203,7 @@ static int start(struct vxc_node *node, const struct vxc_config *config, struct 
     return rv == 0 && admin_rv != 0 ? admin_start(node, config, admin, err) : rv;
 }
 
-static int run(const struct vxc_config *config, struct vxc_error *err)
+[[nodiscard]] static int run(const struct vxc_config *config, struct vxc_error *err)
 {
     struct vxc_node *node = NULL;
     struct notify *notify = NULL;
@@ -232,7 +232,7 @@ static int run(const struct vxc_config *config, struct vxc_error *err)
 }
 
 /* Process setup that must precede everything else. */
-static int early_setup(char **argv)
+[[nodiscard]] static int early_setup(char **argv)
 {
     const bool reexecuted = was_reexecuted();
 

@@ -68,7 +68,7 @@ static socklen_t parse_address(const char *name, struct sockaddr_un *to)
     return (socklen_t)(offsetof(struct sockaddr_un, sun_path) + size);
 }
 
-static int send_to(const char *name, const char *message)
+[[nodiscard]] static int send_to(const char *name, const char *message)
 {
     const struct timeval timeout = {.tv_sec = SEND_TIMEOUT_S};
     struct sockaddr_un to;

@@ -10,6 +10,6 @@
 /* Does nothing without the option. Otherwise leaves the parent's session, so that its terminal's
  * signals do not stop the node, and starts a thread that raises SIGTERM when it has locked the
  * whole file. That lock is held until exit. VXC_EINVAL: the file cannot be opened or locked. */
-int owner_lock_start_monitor(const struct vxc_config *config, struct vxc_error *err);
+[[nodiscard]] int owner_lock_start_monitor(const struct vxc_config *config, struct vxc_error *err);
 
 #endif

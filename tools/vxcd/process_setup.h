@@ -11,8 +11,9 @@ bool was_reexecuted(void);
 /* May re-execute the program, with the same process id. */
 void enable_huge_pages(char **argv);
 /* vxc_config_load(), limited to what this platform supports. */
-int load_options(int argc, char **argv, struct vxc_config *config, struct vxc_error *err);
+[[nodiscard]] int load_options(int argc, char **argv, struct vxc_config *config,
+                               struct vxc_error *err);
 /* Adjusts the limits of the process before the node is created. */
-int prepare_process(const struct vxc_config *config, struct vxc_error *err);
+[[nodiscard]] int prepare_process(const struct vxc_config *config, struct vxc_error *err);
 
 #endif

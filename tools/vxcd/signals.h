@@ -17,7 +17,7 @@ void signals_block(void);
 
 /* Starts the signal thread; returns 0 or an error code. Until a node is running, a stop signal
  * exits the process. */
-int signals_start_thread(void);
+[[nodiscard]] int signals_start_thread(void);
 
 void signals_configure_logger(const struct vxc_config *options);
 

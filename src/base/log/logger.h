@@ -63,7 +63,7 @@ bool vxc_logger_rate_limit_take(struct vxc_logger_rate_limit *limit, uint64_t no
 uint64_t vxc_logger_rate_limit_flush(struct vxc_logger_rate_limit *limit, uint64_t now_ms);
 
 /* Accepts "error", "warn", "info" or "debug". Errors: VXC_EINVAL. */
-int vxc_logger_level_parse(const char *text, enum vxc_log_level *level);
+[[nodiscard]] int vxc_logger_level_parse(const char *text, enum vxc_log_level *level);
 const char *vxc_logger_level_name(enum vxc_log_level level);
 
 /* ---- process-wide stderr settings ----

@@ -108,7 +108,7 @@ static void unblock_forks(void)
     (void)pthread_mutex_unlock(&lock); /* leaves errno unchanged */
 }
 
-static int set_close_on_fork(int fd)
+[[nodiscard]] static int set_close_on_fork(int fd)
 {
     if (fd >= 0 && fcntl(fd, F_SETSIG, CLOSE_ON_FORK_SIGNAL) == 0 &&
         fd > highest_close_on_fork_fd) {

@@ -11,10 +11,10 @@
 #define VXC_BASE_SYSTEM_FORK_H
 
 /* A non-blocking stream socket. */
-int vxc_fork_safe_socket(int family);
-int vxc_fork_safe_pipe(int ends[2]);
+[[nodiscard]] int vxc_fork_safe_socket(int family);
+[[nodiscard]] int vxc_fork_safe_pipe(int ends[2]);
 /* openat() for a file that will be locked with flock(); a new file gets mode 0600. No O_EXCL. */
-int vxc_fork_safe_open(int directory, const char *path, int flags);
+[[nodiscard]] int vxc_fork_safe_open(int directory, const char *path, int flags);
 /* Unlocks and closes a file from vxc_fork_safe_open(). The lock is free on return, even if a new
  * child has not been scheduled yet and still has the descriptor. */
 void vxc_fork_safe_unlock(int fd);

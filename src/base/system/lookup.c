@@ -62,7 +62,8 @@ socklen_t vxc_address_set_port(union vxc_address *address, const char *port)
     return sizeof address->ipv4;
 }
 
-static int resolve(const char *host, int flags, struct vxc_addresses *addresses, int *saved_errno)
+[[nodiscard]] static int resolve(const char *host, int flags, struct vxc_addresses *addresses,
+                                 int *saved_errno)
 {
     const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = flags};
     struct addrinfo *found = NULL;
@@ -157,8 +158,8 @@ static void *run_resolver(void *data)
     return NULL;
 }
 
-static int start_resolver(struct lookup_slot *slot, const char *host, uint64_t now_ms,
-                          struct vxc_error *err)
+[[nodiscard]] static int start_resolver(struct lookup_slot *slot, const char *host, uint64_t now_ms,
+                                        struct vxc_error *err)
 {
     pthread_t thread;
     int rv;
@@ -218,7 +219,8 @@ static void register_fork_handlers(void)
 /* ---- starting and ending lookups ---- */
 
 /* Called with the lock. */
-static int join_or_start_lookup(struct vxc_lookup *lookup, const char *host, struct vxc_error *err)
+[[nodiscard]] static int join_or_start_lookup(struct vxc_lookup *lookup, const char *host,
+                                              struct vxc_error *err)
 {
     const uint64_t now_ms = vxc_clock_ms(vxc_clock_system());
     struct lookup_slot *slot = find_slot(host, SLOT_CACHED);

@@ -49,11 +49,13 @@ struct vxc_lookup {
 
 /* Starts a lookup; call vxc_lookup_end() only after success. Errors: VXC_EBUSY (too many lookups),
  * VXC_ENOMEM (no thread), VXC_EIO (no descriptor). */
-int vxc_lookup_begin(struct vxc_lookup *lookup, const char *host, struct vxc_error *err);
+[[nodiscard]] int vxc_lookup_begin(struct vxc_lookup *lookup, const char *host,
+                                   struct vxc_error *err);
 bool vxc_lookup_is_done(const struct vxc_lookup *lookup);
 /* Finishes or cancels the lookup. Returns 0 with at least one address, or VXC_EADDRESS. `found` may
  * be NULL. */
-int vxc_lookup_end(struct vxc_lookup *lookup, struct vxc_addresses *found, struct vxc_error *err);
+[[nodiscard]] int vxc_lookup_end(struct vxc_lookup *lookup, struct vxc_addresses *found,
+                                 struct vxc_error *err);
 
 /* Sets the port and returns the size of the address. */
 socklen_t vxc_address_set_port(union vxc_address *address, const char *port);

@@ -7,7 +7,7 @@
 
 /* Starts a thread with all signals blocked, except SIGBUS once it is allowed; signals belong to the
  * host program. Returns 0 or the error number of pthread_create(). */
-int vxc_thread_create(pthread_t *thread, void *(*run)(void *data), void *data);
+[[nodiscard]] int vxc_thread_create(pthread_t *thread, void *(*run)(void *data), void *data);
 
 /* Leaves SIGBUS unblocked in the threads that are started from now on. A fault that raises a
  * blocked signal kills the process, even if it has a handler. */

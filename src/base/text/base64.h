@@ -5,9 +5,9 @@
 #include "base/bytes.h"
 
 /* Appends the encoded bytes. 0 or VXC_ENOMEM. */
-int vxc_base64_encode(struct vxc_buffer *out, struct vxc_slice bytes);
+[[nodiscard]] int vxc_base64_encode(struct vxc_buffer *out, struct vxc_slice bytes);
 
 /* Appends the decoded bytes. 0, VXC_EINVAL or VXC_ENOMEM. */
-int vxc_base64_decode(struct vxc_slice text, struct vxc_buffer *out);
+[[nodiscard]] int vxc_base64_decode(struct vxc_slice text, struct vxc_buffer *out);
 
 #endif

@@ -9,7 +9,7 @@ constexpr uint64_t VXC_DURATION_MS_MAX = 3153600000000ull;
 
 /* Parses numbers with units in descending order, each unit at most once. The total must be at least
  * 1 ms. Errors: VXC_EINVAL. */
-int vxc_duration_read(const char *text, uint64_t *ms);
+[[nodiscard]] int vxc_duration_read(const char *text, uint64_t *ms);
 
 enum { VXC_DURATION_TEXT_SIZE = 32 }; /* bytes with NUL; fits any duration */
 

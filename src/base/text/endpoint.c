@@ -7,7 +7,7 @@
 #include <netinet/in.h>
 #include <string.h>
 
-static int parse_port(const char *text, size_t size, struct vxc_endpoint *endpoint)
+[[nodiscard]] static int parse_port(const char *text, size_t size, struct vxc_endpoint *endpoint)
 {
     unsigned port = 0;
 

@@ -14,7 +14,7 @@ struct vxc_endpoint {
 };
 
 /* Parses `size` bytes of `text`. Returns VXC_EADDRESS if they are invalid or contain whitespace. */
-int vxc_endpoint_parse(const char *text, size_t size, struct vxc_endpoint *endpoint);
+[[nodiscard]] int vxc_endpoint_parse(const char *text, size_t size, struct vxc_endpoint *endpoint);
 
 /* Returns the next item of a comma-separated list, trimmed and possibly empty, in *word and *size.
  * Set *rest to the list before the first call. Returns false at the end. */

@@ -24,12 +24,12 @@ struct vxc_json_character vxc_json_encode_character(struct vxc_slice bytes,
                                                     enum vxc_json_escapes escapes);
 
 /* Appends the string with its quotes. 0 or VXC_ENOMEM. */
-int vxc_json_append_string(struct vxc_buffer *out, struct vxc_slice bytes,
-                           enum vxc_json_escapes escapes);
+[[nodiscard]] int vxc_json_append_string(struct vxc_buffer *out, struct vxc_slice bytes,
+                                         enum vxc_json_escapes escapes);
 
 /* Appends "name":"…", or "name64":"<base64>" if the bytes are not UTF-8. The name is not escaped.
  * 0 or VXC_ENOMEM. */
-int vxc_json_append_member(struct vxc_buffer *out, const char *name, struct vxc_slice bytes,
-                           enum vxc_json_escapes escapes);
+[[nodiscard]] int vxc_json_append_member(struct vxc_buffer *out, const char *name,
+                                         struct vxc_slice bytes, enum vxc_json_escapes escapes);
 
 #endif

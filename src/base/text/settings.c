@@ -12,7 +12,8 @@ static const char byte_order_mark[] = "\xef\xbb\xbf";
 
 /* ---- bytes ---- */
 
-static int read_all(int fd, const char *path, struct vxc_buffer *out, struct vxc_error *err)
+[[nodiscard]] static int read_all(int fd, const char *path, struct vxc_buffer *out,
+                                  struct vxc_error *err)
 {
     enum { STEP = 16 * 1024 };
 
@@ -44,7 +45,7 @@ static int read_all(int fd, const char *path, struct vxc_buffer *out, struct vxc
 /* ---- UTF-16, as Notepad and PowerShell write it ---- */
 
 /* Unpaired surrogates become U+FFFD, which is harmless in a comment. */
-static int from_utf16(struct vxc_buffer *text, bool big_endian)
+[[nodiscard]] static int from_utf16(struct vxc_buffer *text, bool big_endian)
 {
     struct vxc_buffer out = {0};
     int rv = vxc_buffer_reserve(&out, 1);
@@ -68,7 +69,8 @@ static int from_utf16(struct vxc_buffer *text, bool big_endian)
 }
 
 /* Converts the file's bytes to a NUL-terminated UTF-8 string. */
-static int decode_text(struct vxc_buffer *text, const char *path, struct vxc_error *err)
+[[nodiscard]] static int decode_text(struct vxc_buffer *text, const char *path,
+                                     struct vxc_error *err)
 {
     int rv = 0;
 
@@ -160,8 +162,8 @@ static char *skip_export(char *s)
     return strncmp(s, word, size) == 0 && blank_size(s + size) != 0 ? skip_blanks(s + size) : s;
 }
 
-static int read_line(const char *path, unsigned number, char *line, bool report_all,
-                     vxc_settings_cb cb, void *data, struct vxc_error *err)
+[[nodiscard]] static int read_line(const char *path, unsigned number, char *line, bool report_all,
+                                   vxc_settings_cb cb, void *data, struct vxc_error *err)
 {
     char *name = skip_export(skip_blanks(line));
     char *value = name + strcspn(name, "=:");
@@ -186,8 +188,8 @@ static int read_line(const char *path, unsigned number, char *line, bool report_
     return *name == '[' ? 0 : cb(data, number, name, value, err);
 }
 
-static int read_settings(const char *path, struct vxc_buffer *text, bool report_all,
-                         vxc_settings_cb cb, void *data, struct vxc_error *err)
+[[nodiscard]] static int read_settings(const char *path, struct vxc_buffer *text, bool report_all,
+                                       vxc_settings_cb cb, void *data, struct vxc_error *err)
 {
     const int fd = open(path, O_RDONLY | O_CLOEXEC);
     unsigned number = 1;

@@ -20,12 +20,13 @@ typedef int (*vxc_settings_cb)(void *data, unsigned line, const char *name, cons
 /* Reads the file and calls `cb` for each setting. Names and values point into `text`, which the
  * caller frees. Errors: VXC_EINVAL (missing file, not text, or a malformed line; the message names
  * the file and line), VXC_ENOMEM. */
-int vxc_settings_read(const char *path, struct vxc_buffer *text, vxc_settings_cb cb, void *data,
-                      struct vxc_error *err);
+[[nodiscard]] int vxc_settings_read(const char *path, struct vxc_buffer *text, vxc_settings_cb cb,
+                                    void *data, struct vxc_error *err);
 
 /* Like vxc_settings_read(), but continues after a malformed line, which it passes to `cb` without a
  * name and with the reason as the value. */
-int vxc_settings_read_past_errors(const char *path, struct vxc_buffer *text, vxc_settings_cb cb,
-                                  void *data, struct vxc_error *err);
+[[nodiscard]] int vxc_settings_read_past_errors(const char *path, struct vxc_buffer *text,
+                                                vxc_settings_cb cb, void *data,
+                                                struct vxc_error *err);
 
 #endif

@@ -7,7 +7,7 @@
 /* A number with the unit B, K, M, G or T, in any case. K to T are powers of 1024 and may be
  * followed by "i", "B" or "iB". A whole number without a unit counts in `bare_unit` bytes. A size
  * beyond 64 bits is UINT64_MAX. 0 or VXC_EINVAL. */
-int vxc_size_read(const char *text, uint64_t bare_unit, uint64_t *bytes);
+[[nodiscard]] int vxc_size_read(const char *text, uint64_t bare_unit, uint64_t *bytes);
 
 enum { VXC_SIZE_TEXT_SIZE = 32 }; /* bytes with NUL; fits any size */
 

@@ -37,7 +37,8 @@ static bool await_input(int fd, uint64_t deadline_ms)
     return false;
 }
 
-static int read_contents(int fd, struct token_file_contents *contents, struct vxc_error *err)
+[[nodiscard]] static int read_contents(int fd, struct token_file_contents *contents,
+                                       struct vxc_error *err)
 {
     const uint64_t deadline_ms = vxc_clock_ms(vxc_clock_system()) + VXC_TOKEN_PIPE_WAIT_MS;
 
@@ -69,7 +70,8 @@ static bool is_pipe(const struct stat *status)
     return S_ISFIFO(status->st_mode) || S_ISCHR(status->st_mode);
 }
 
-static int read_file(const char *path, struct token_file_contents *contents, struct vxc_error *err)
+[[nodiscard]] static int read_file(const char *path, struct token_file_contents *contents,
+                                   struct vxc_error *err)
 {
     const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
     struct stat status;
@@ -93,8 +95,8 @@ static bool is_token(const char *text, size_t size)
            text[size - VXC_TOKEN_SECRET_SIZE - 1] == '.';
 }
 
-static int parse(const struct token_file_contents *contents, struct vxc_token_file *token,
-                 struct vxc_error *err)
+[[nodiscard]] static int parse(const struct token_file_contents *contents,
+                               struct vxc_token_file *token, struct vxc_error *err)
 {
     const char *text = contents->text;
     size_t size;

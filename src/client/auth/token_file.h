@@ -26,9 +26,10 @@ struct vxc_token_file {
 
 /* Reads the token. VXC_EINVAL with "PATH: reason": the file is missing, unreadable, empty or
  * malformed. Blocks only for a pipe, and at most VXC_TOKEN_PIPE_WAIT_MS. */
-int vxc_token_file_read(const char *path, struct vxc_token_file *token, struct vxc_error *err);
+[[nodiscard]] int vxc_token_file_read(const char *path, struct vxc_token_file *token,
+                                      struct vxc_error *err);
 /* Validates the file like vxc_token_file_read(). A pipe is accepted without reading it. */
-int vxc_token_file_check(const char *path, struct vxc_error *err);
+[[nodiscard]] int vxc_token_file_check(const char *path, struct vxc_error *err);
 /* Erases the token from memory. */
 void vxc_token_file_wipe(struct vxc_token_file *token);
 

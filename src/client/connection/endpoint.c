@@ -96,7 +96,7 @@ int vxc_connect_result(int fd, int timeout_ms)
 
 /* Connects to the first address that accepts. With a single address, it does not wait for the
  * result. */
-static int connect_to_any(const struct vxc_addresses *addresses, const char *port)
+[[nodiscard]] static int connect_to_any(const struct vxc_addresses *addresses, const char *port)
 {
     int reason = 0;
 
@@ -117,8 +117,8 @@ static int connect_to_any(const struct vxc_addresses *addresses, const char *por
 }
 
 /* Waits for a started lookup, and releases it. */
-static int await_lookup(struct vxc_lookup *lookup, struct vxc_addresses *addresses,
-                        struct vxc_error *err)
+[[nodiscard]] static int await_lookup(struct vxc_lookup *lookup, struct vxc_addresses *addresses,
+                                      struct vxc_error *err)
 {
     struct pollfd poller = {.fd = lookup->fd, .events = POLLIN};
 

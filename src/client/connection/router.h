@@ -78,8 +78,8 @@ struct vxc_router {
 
 /* Parses the endpoints. With `fixed`, no addresses are learned, and redirects are followed only to
  * configured endpoints. VXC_EADDRESS. */
-int vxc_router_init(struct vxc_router *router, const char *endpoints, bool fixed,
-                    uint32_t random_seed, struct vxc_error *err);
+[[nodiscard]] int vxc_router_init(struct vxc_router *router, const char *endpoints, bool fixed,
+                                  uint32_t random_seed, struct vxc_error *err);
 
 /* ---- next endpoint and timeouts ---- */
 
@@ -121,12 +121,13 @@ uint64_t vxc_router_unreachable_term(const struct vxc_router *router);
 /* Whether the current endpoint came from a server rather than from the user. */
 bool vxc_router_endpoint_is_learned(const struct vxc_router *router);
 /* Checks the cluster id in a hello reply. VXC_EFOREIGN: the node must not be used. */
-int vxc_router_verify_cluster_id(struct vxc_router *router, const uint8_t *cluster_id,
-                                 struct vxc_error *err);
+[[nodiscard]] int vxc_router_verify_cluster_id(struct vxc_router *router, const uint8_t *cluster_id,
+                                               struct vxc_error *err);
 /* Checks the cluster id and the epoch, and records the epoch. VXC_ECONFLICT: the node is in a lower
  * epoch than one seen before, and must not be used. */
-int vxc_router_accept_cluster_and_epoch(struct vxc_router *router, const uint8_t *cluster_id,
-                                        uint64_t epoch, struct vxc_error *err);
+[[nodiscard]] int vxc_router_accept_cluster_and_epoch(struct vxc_router *router,
+                                                      const uint8_t *cluster_id, uint64_t epoch,
+                                                      struct vxc_error *err);
 /* The highest epoch seen in the current cluster; 0: none yet. */
 uint64_t vxc_router_epoch(const struct vxc_router *router);
 /* Records an epoch of the current cluster. */

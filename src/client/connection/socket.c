@@ -485,7 +485,7 @@ static void read_socket(struct vxc_client *client)
 }
 
 /* VXC_EBUSY: the socket is full. VXC_ECLOSED: see errno. */
-static int write_socket(struct vxc_client *client)
+[[nodiscard]] static int write_socket(struct vxc_client *client)
 {
     if (client->tls.stream != NULL) {
         return vxc_client_tls_write(client);

@@ -103,7 +103,7 @@ bool vxc_client_tls_has_output(const struct vxc_client *client)
 }
 
 /* VXC_EBUSY: the socket is full. VXC_ECLOSED: see errno. */
-static int send_encrypted(struct vxc_client *client)
+[[nodiscard]] static int send_encrypted(struct vxc_client *client)
 {
     while (vxc_client_tls_has_output(client)) {
         const ssize_t sent = send(client->fd, client->tls.out.data + client->tls.sent,
@@ -180,7 +180,7 @@ int vxc_client_tls_decrypt(struct vxc_client *client, struct vxc_slice *in,
 }
 
 /* Encrypts directly from the core's output, including borrowed values. */
-static int encrypt_output(struct vxc_client *client)
+[[nodiscard]] static int encrypt_output(struct vxc_client *client)
 {
     struct vxc_slice parts[PARTS_MAX];
     const size_t count = vxc_core_output(client->core, parts, PARTS_MAX);

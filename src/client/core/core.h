@@ -67,7 +67,7 @@ struct vxc_core_options {
 
 enum vxc_core_state { VXC_CORE_DOWN, VXC_CORE_HELLO, VXC_CORE_SESSION, VXC_CORE_READY };
 
-int vxc_core_create(const struct vxc_core_options *options, struct vxc_core **core);
+[[nodiscard]] int vxc_core_create(const struct vxc_core_options *options, struct vxc_core **core);
 /* Fails all requests with VXC_ECANCELED. Accepts NULL. */
 void vxc_core_free(struct vxc_core *core);
 
@@ -118,8 +118,8 @@ void vxc_core_set_hello_timeout_ms(struct vxc_core *core, uint64_t timeout_ms);
  * - VXC_EBUSY, VXC_ENOQUORUM, VXC_EUNKNOWN: the server cannot provide a session yet; retry soon.
  * - VXC_ECONFLICT: the node is in an older epoch.
  * - VXC_EDENIED: authentication failed; disconnect, then call vxc_core_fail_all_as_denied(). */
-int vxc_core_input(struct vxc_core *core, struct vxc_slice bytes, uint64_t now_ms,
-                   struct vxc_error *err);
+[[nodiscard]] int vxc_core_input(struct vxc_core *core, struct vxc_slice bytes, uint64_t now_ms,
+                                 struct vxc_error *err);
 /* Returns the output as slices, which may point to values borrowed from callers. They are valid
  * until the core is called again. Report progress with vxc_core_sent(). */
 size_t vxc_core_output(const struct vxc_core *core, struct vxc_slice *parts, size_t parts_max);
@@ -129,7 +129,7 @@ void vxc_core_sent(struct vxc_core *core, size_t size, uint64_t now_ms);
 
 /* Runs deadlines, retries and pings. After an error, drop the connection. VXC_ETIMEOUT: the server
  * is silent. Other codes are as for vxc_core_input(). */
-int vxc_core_tick(struct vxc_core *core, uint64_t now_ms, struct vxc_error *err);
+[[nodiscard]] int vxc_core_tick(struct vxc_core *core, uint64_t now_ms, struct vxc_error *err);
 /* When vxc_core_tick() is due next; UINT64_MAX = never. */
 uint64_t vxc_core_due_ms(const struct vxc_core *core);
 
@@ -140,7 +140,7 @@ uint64_t vxc_core_due_ms(const struct vxc_core *core);
 constexpr unsigned VXC_CLIENT_FOLLOWER_LAG_MS = 300;
 
 /* Sets the token for the next hello; copied. VXC_ENOMEM. */
-int vxc_core_set_token(struct vxc_core *core, struct vxc_slice token);
+[[nodiscard]] int vxc_core_set_token(struct vxc_core *core, struct vxc_slice token);
 struct vxc_slice vxc_core_token(const struct vxc_core *core);
 /* Forgets earlier refusals, and drops an open connection once no needed response is outstanding. */
 void vxc_core_on_credentials_changed(struct vxc_core *core, uint64_t now_ms);
@@ -159,8 +159,9 @@ bool vxc_core_has_application_requests(const struct vxc_core *core);
 
 /* ---- requests ---- */
 
-int vxc_core_submit(struct vxc_core *core, const struct vxc_request *request, uint64_t now_ms,
-                    uint64_t deadline_ms, void *data, vxc_reply_cb on_reply, struct vxc_error *err);
+[[nodiscard]] int vxc_core_submit(struct vxc_core *core, const struct vxc_request *request,
+                                  uint64_t now_ms, uint64_t deadline_ms, void *data,
+                                  vxc_reply_cb on_reply, struct vxc_error *err);
 size_t vxc_core_pending(const struct vxc_core *core); /* requests whose callback has not run */
 /* Moves all request deadlines to now, and fails the wait for a session. */
 void vxc_core_expire_all(struct vxc_core *core, uint64_t now_ms);
@@ -178,12 +179,13 @@ void vxc_core_run_deferred_callbacks(struct vxc_core *core);
 
 /* Opens a session (if `session` is 0) or resumes one. on_done runs once, with the result or a
  * connection error. A caller that times out must call vxc_core_forget_session(). */
-int vxc_core_establish_session(struct vxc_core *core, uint64_t session, struct vxc_slice secret,
-                               uint64_t first_sequence, uint32_t timeout_ms, struct vxc_slice name,
-                               void *data, void (*on_done)(void *data, int code, const char *text));
+[[nodiscard]] int
+vxc_core_establish_session(struct vxc_core *core, uint64_t session, struct vxc_slice secret,
+                           uint64_t first_sequence, uint32_t timeout_ms, struct vxc_slice name,
+                           void *data, void (*on_done)(void *data, int code, const char *text));
 /* Requests that the server close the session. on_reply gets the response. */
-int vxc_core_close_session(struct vxc_core *core, uint64_t now_ms, uint64_t deadline_ms, void *data,
-                           vxc_reply_cb on_reply);
+[[nodiscard]] int vxc_core_close_session(struct vxc_core *core, uint64_t now_ms,
+                                         uint64_t deadline_ms, void *data, vxc_reply_cb on_reply);
 void vxc_core_forget_session(struct vxc_core *core);
 /* Sets how long a session outlives a closed connection; 0 = its full lease. Applies to the current
  * session and later ones. */

@@ -73,8 +73,8 @@ unsigned vxc_core_permission_levels(const struct vxc_core *core)
 /* Refuses a node that would not keep writes in order. The client retries as if the node were not
  * the primary, because a new cluster of release 0.5.0 also withholds the feature for a moment. A
  * node without a cluster id has no state yet, and serves no write on this connection. */
-static int require_write_order(struct vxc_core *core, const struct vxc_server *server,
-                               uint64_t features, struct vxc_error *err)
+[[nodiscard]] static int require_write_order(struct vxc_core *core, const struct vxc_server *server,
+                                             uint64_t features, struct vxc_error *err)
 {
     if ((features & FEATURE_ORDER) != 0) {
         core->unsupported_server.code = 0;
@@ -92,8 +92,8 @@ static int require_write_order(struct vxc_core *core, const struct vxc_server *s
 }
 
 /* No information from the node is used unless these checks succeed. */
-static int accept_node(struct vxc_core *core, const struct vxc_msg_hello_reply *h,
-                       struct vxc_error *err)
+[[nodiscard]] static int accept_node(struct vxc_core *core, const struct vxc_msg_hello_reply *h,
+                                     struct vxc_error *err)
 {
     const struct vxc_server server = server_of(h);
     struct vxc_router *router = core->options.router;
@@ -163,7 +163,8 @@ void vxc_core_set_sent_bytes(struct vxc_core *core, uint64_t sent_bytes)
  * gets the token, or it would close the connection and ignore reports of an unreachable primary.
  * The client moves on at once only if the follower has no cluster id, or names a primary that is
  * not known to be unreachable. */
-static int on_cluster_check_reply(struct vxc_core *core, uint64_t now_ms, struct vxc_error *err)
+[[nodiscard]] static int on_cluster_check_reply(struct vxc_core *core, uint64_t now_ms,
+                                                struct vxc_error *err)
 {
     const bool is_follower = must_keep_searching_for_primary(core);
 

@@ -324,7 +324,7 @@ void vxc_core_become_ready(struct vxc_core *core, uint64_t now_ms);
 /* All state changes of a request go through this function. */
 void vxc_core_set_request_state(struct vxc_core *core, struct pending_request *p,
                                 enum pending_state state);
-int vxc_core_error_not_primary(const struct vxc_core *core, struct vxc_error *err);
+[[nodiscard]] int vxc_core_error_not_primary(const struct vxc_core *core, struct vxc_error *err);
 /* Stops sending to this server, and drops the connection once no needed response is outstanding. */
 void vxc_core_start_leaving_node(struct vxc_core *core, uint64_t now_ms);
 /* Makes sure that request deadlines are checked by due_ms. */
@@ -338,21 +338,21 @@ void vxc_core_after_callback(struct vxc_core *core);
 
 /* hello.c */
 void vxc_core_send_hello(struct vxc_core *core);
-int vxc_core_on_hello_reply(struct vxc_core *core, const struct vxc_message *m, uint64_t now_ms,
-                            struct vxc_error *err);
+[[nodiscard]] int vxc_core_on_hello_reply(struct vxc_core *core, const struct vxc_message *m,
+                                          uint64_t now_ms, struct vxc_error *err);
 /* Ends the handshake with a node that is not the primary. Returns VXC_ENOTPRIMARY. */
-int vxc_core_redirect(struct vxc_core *core, struct vxc_error *err);
+[[nodiscard]] int vxc_core_redirect(struct vxc_core *core, struct vxc_error *err);
 /* The node repeats its hello reply as an event when the cluster gets its id. */
-int vxc_core_on_hello_event(struct vxc_core *core, const struct vxc_message *m, uint64_t now_ms,
-                            struct vxc_error *err);
+[[nodiscard]] int vxc_core_on_hello_event(struct vxc_core *core, const struct vxc_message *m,
+                                          uint64_t now_ms, struct vxc_error *err);
 /* Whether the client has seen a higher epoch than this one. */
 bool vxc_core_is_epoch_superseded(const struct vxc_core *core, uint64_t epoch);
 
 /* denial.c */
 /* Handles a hello reply that refuses the credential. Returns VXC_EDENIED, or VXC_ENOTPRIMARY to
  * retry at the primary. */
-int vxc_core_on_credential_refused(struct vxc_core *core, struct vxc_slice refusal, uint64_t now_ms,
-                                   struct vxc_error *err);
+[[nodiscard]] int vxc_core_on_credential_refused(struct vxc_core *core, struct vxc_slice refusal,
+                                                 uint64_t now_ms, struct vxc_error *err);
 /* Whether the server is a follower, which may lack a new token or grant, and names a primary to
  * retry at. */
 bool vxc_core_can_retry_at_primary(const struct vxc_core *core);
@@ -365,7 +365,8 @@ bool vxc_core_defer_notice_callback(struct vxc_core *core, const struct vxc_noti
 /* output.c */
 void vxc_core_output_clear(struct vxc_core *core); /* on connect and disconnect */
 /* Appends the frame of a request. VXC_ENOMEM, VXC_ETOOBIG: nothing was appended. */
-int vxc_core_output_add(struct vxc_core *core, struct pending_request *p, uint64_t floor);
+[[nodiscard]] int vxc_core_output_add(struct vxc_core *core, struct pending_request *p,
+                                      uint64_t floor);
 /* Copies the request's unsent borrowed bytes, so that the caller can reuse its memory. */
 void vxc_core_output_copy_borrowed(struct vxc_core *core, struct pending_request *p);
 
@@ -380,11 +381,11 @@ void vxc_core_request_members(struct vxc_core *core, uint64_t now_ms);
 
 /* session.c */
 /* Sends the open or resume request. */
-int vxc_core_request_session(struct vxc_core *core, uint64_t now_ms);
+[[nodiscard]] int vxc_core_request_session(struct vxc_core *core, uint64_t now_ms);
 /* Enters VXC_CORE_SESSION, and sends the open or resume request unless it is in flight. */
-int vxc_core_begin_session(struct vxc_core *core, uint64_t now_ms);
-int vxc_core_on_session_reply(struct vxc_core *core, const struct vxc_message *m, uint64_t now_ms,
-                              struct vxc_error *err);
+[[nodiscard]] int vxc_core_begin_session(struct vxc_core *core, uint64_t now_ms);
+[[nodiscard]] int vxc_core_on_session_reply(struct vxc_core *core, const struct vxc_message *m,
+                                            uint64_t now_ms, struct vxc_error *err);
 void vxc_core_lose_session(struct vxc_core *core, const char *text);
 /* Fails the caller that waits for a session to be opened or resumed, if there is one. */
 void vxc_core_fail_session_wait(struct vxc_core *core, int code, const char *text);
@@ -406,10 +407,10 @@ uint64_t vxc_core_lease_in_doubt_at_ms(const struct vxc_core *core);
 /* renewal.c. An error drops the connection. */
 /* call it before sent_bytes grows */
 void vxc_core_note_send_time(struct vxc_core *core, uint64_t now_ms);
-int vxc_core_on_renewal(struct vxc_core *core, const struct vxc_msg_event_renewal *m,
-                        uint64_t now_ms, struct vxc_error *err);
-int vxc_core_on_fragment(struct vxc_core *core, const struct vxc_frame *fragment, uint64_t now_ms,
-                         struct vxc_error *err);
+[[nodiscard]] int vxc_core_on_renewal(struct vxc_core *core, const struct vxc_msg_event_renewal *m,
+                                      uint64_t now_ms, struct vxc_error *err);
+[[nodiscard]] int vxc_core_on_fragment(struct vxc_core *core, const struct vxc_frame *fragment,
+                                       uint64_t now_ms, struct vxc_error *err);
 
 /* send_queue.c */
 /* Appends a new request to the list, and sends it if it need not wait. Runs no callback. */
@@ -462,7 +463,8 @@ struct pending_request *vxc_core_find_acquire(const struct vxc_core *core, uint6
 
 /* lock.c */
 /* Allocates what a new acquire needs to record its grant or to cancel it. VXC_ENOMEM. */
-int vxc_core_allocate_acquire_state(struct pending_request *p, const struct vxc_request *request);
+[[nodiscard]] int vxc_core_allocate_acquire_state(struct pending_request *p,
+                                                  const struct vxc_request *request);
 void vxc_core_free_acquire_state(struct pending_request *p);
 /* These maintain the list of held locks when any request is submitted, and when it completes. An
  * acquire that fails is canceled. */
@@ -476,7 +478,7 @@ void vxc_core_forget_locks(struct vxc_core *core);
 /* input.c */
 /* Notes the primary's address if the server's text is one, or ends in "at HOST:PORT". */
 void vxc_core_note_primary(struct vxc_core *core, struct vxc_slice text);
-int vxc_core_handle_frame(struct vxc_core *core, const struct vxc_frame *frame, uint64_t now_ms,
-                          struct vxc_error *err);
+[[nodiscard]] int vxc_core_handle_frame(struct vxc_core *core, const struct vxc_frame *frame,
+                                        uint64_t now_ms, struct vxc_error *err);
 
 #endif

@@ -37,7 +37,8 @@ void vxc_core_output_clear(struct vxc_core *core)
 
 /* ---- adding ---- */
 
-static int add_payload(struct vxc_core *core, struct pending_request *p, size_t offset)
+[[nodiscard]] static int add_payload(struct vxc_core *core, struct pending_request *p,
+                                     size_t offset)
 {
     const size_t payload_at = core->out.size;
     struct borrowed_output *loan;

@@ -36,7 +36,7 @@ static uint64_t current_floor(const struct vxc_core *core)
 }
 
 /* Sends the next request. After VXC_ENOMEM or VXC_ETOOBIG, it remains the next one. */
-static int send_next(struct vxc_core *core, uint64_t now_ms)
+[[nodiscard]] static int send_next(struct vxc_core *core, uint64_t now_ms)
 {
     struct pending_request *p = core->send.next;
     int rv;

@@ -260,8 +260,8 @@ static bool is_temporary_error(const struct vxc_core *core, int code)
     }
 }
 
-static int on_session_refused(struct vxc_core *core, const struct vxc_message *m, uint64_t now_ms,
-                              struct vxc_error *err)
+[[nodiscard]] static int on_session_refused(struct vxc_core *core, const struct vxc_message *m,
+                                            uint64_t now_ms, struct vxc_error *err)
 {
     struct vxc_error text = {0};
     struct vxc_reply reply;

@@ -186,7 +186,8 @@ void vxc_core_reset_silence_backoff_if_fast(struct vxc_core *core, const struct 
     }
 }
 
-static int on_silence_timeout(struct vxc_core *core, uint64_t now_ms, struct vxc_error *err)
+[[nodiscard]] static int on_silence_timeout(struct vxc_core *core, uint64_t now_ms,
+                                            struct vxc_error *err)
 {
     const uint64_t since_ms = core->received_ms != 0 ? core->received_ms : core->sent_ms;
 

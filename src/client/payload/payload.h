@@ -13,13 +13,14 @@
 
 /* Appends the payload of a request. VXC_EINVAL (unknown operation, field out of range), VXC_ETOOBIG
  * (key, name or value over its limit), VXC_ENOMEM; `out` is then unchanged. */
-int vxc_payload_write(const struct vxc_request *request, struct vxc_buffer *out,
-                      struct vxc_error *err);
+[[nodiscard]] int vxc_payload_write(const struct vxc_request *request, struct vxc_buffer *out,
+                                    struct vxc_error *err);
 
 /* Like vxc_payload_write(), but does not copy a large value with VXC_REQUEST_BORROW. *lent is that
  * value, or empty, and *lent_at its offset in `out`. */
-int vxc_payload_write_zero_copy(const struct vxc_request *request, struct vxc_buffer *out,
-                                struct vxc_slice *lent, size_t *lent_at, struct vxc_error *err);
+[[nodiscard]] int vxc_payload_write_zero_copy(const struct vxc_request *request,
+                                              struct vxc_buffer *out, struct vxc_slice *lent,
+                                              size_t *lent_at, struct vxc_error *err);
 
 /* Whether the operation changes nothing, so that it is safe to repeat. */
 bool vxc_operation_is_read(int operation);
@@ -44,7 +45,8 @@ void vxc_reply_fail(struct vxc_reply *reply, int code, const char *text);
 
 /* Converts an event to a notice. VXC_EKIND for other messages, including VXC_KIND_EVENT_LOCK, which
  * the core handles itself. */
-int vxc_payload_read_notice(const struct vxc_message *message, struct vxc_notice *notice);
+[[nodiscard]] int vxc_payload_read_notice(const struct vxc_message *message,
+                                          struct vxc_notice *notice);
 
 static inline struct vxc_slice vxc_slice_of(struct vxc_bytes bytes)
 {

@@ -77,7 +77,7 @@ static void reply_error(struct vxc_reply *reply, struct vxc_error *err, int code
     }
 }
 
-static int error_code_from_wire(int64_t code)
+[[nodiscard]] static int error_code_from_wire(int64_t code)
 {
     return code < 0 && code > -10000 ? (int)code : VXC_EPROTO;
 }
@@ -220,7 +220,7 @@ int vxc_payload_read_notice(const struct vxc_message *m, struct vxc_notice *noti
 
 /* ---- records ---- */
 
-static int read_record(uint16_t kind, struct vxc_bytes bytes, struct vxc_message *m)
+[[nodiscard]] static int read_record(uint16_t kind, struct vxc_bytes bytes, struct vxc_message *m)
 {
     return vxc_message_decode(kind, vxc_slice_of(bytes), m) == 0 ? 0 : VXC_EPROTO;
 }

@@ -101,7 +101,7 @@ static bool fill_fields(const struct vxc_request *r, struct vxc_message *m)
     }
 }
 
-static int check_sizes(const struct vxc_request *r, struct vxc_error *err)
+[[nodiscard]] static int check_sizes(const struct vxc_request *r, struct vxc_error *err)
 {
     if (r->name.size > VXC_NAME_SIZE_MAX) {
         return vxc_error_set(err, VXC_ETOOBIG, "the name has %zu bytes; the limit is %u",
@@ -124,7 +124,8 @@ static int check_sizes(const struct vxc_request *r, struct vxc_error *err)
 }
 
 /* Converts any request but a transaction to a message that borrows from it. */
-static int fill_message(const struct vxc_request *r, struct vxc_message *m, struct vxc_error *err)
+[[nodiscard]] static int fill_message(const struct vxc_request *r, struct vxc_message *m,
+                                      struct vxc_error *err)
 {
     const int rv = check_sizes(r, err);
     if (rv != 0) {
@@ -139,7 +140,7 @@ static int fill_message(const struct vxc_request *r, struct vxc_message *m, stru
 }
 
 /* Appends an item to a transaction's message list: a u16 kind, then the length-prefixed payload. */
-static int append_message(const struct vxc_message *m, struct vxc_buffer *raw)
+[[nodiscard]] static int append_message(const struct vxc_message *m, struct vxc_buffer *raw)
 {
     struct vxc_buffer payload = {0};
     int rv = vxc_message_encode(m, &payload);
@@ -154,7 +155,7 @@ static int append_message(const struct vxc_message *m, struct vxc_buffer *raw)
     return rv;
 }
 
-static int write_compares(const struct vxc_request *r, struct vxc_buffer *raw)
+[[nodiscard]] static int write_compares(const struct vxc_request *r, struct vxc_buffer *raw)
 {
     int rv = 0;
     for (size_t i = 0; rv == 0 && i < r->compares_count; i++) {
@@ -171,8 +172,8 @@ static int write_compares(const struct vxc_request *r, struct vxc_buffer *raw)
     return rv;
 }
 
-static int write_transaction_operations(const struct vxc_request *calls, size_t count,
-                                        struct vxc_buffer *raw, struct vxc_error *err)
+[[nodiscard]] static int write_transaction_operations(const struct vxc_request *calls, size_t count,
+                                                      struct vxc_buffer *raw, struct vxc_error *err)
 {
     for (size_t i = 0; i < count; i++) {
         struct vxc_message m;
@@ -187,8 +188,8 @@ static int write_transaction_operations(const struct vxc_request *calls, size_t 
     return 0;
 }
 
-static int write_transaction(const struct vxc_request *r, struct vxc_buffer *out,
-                             struct vxc_error *err)
+[[nodiscard]] static int write_transaction(const struct vxc_request *r, struct vxc_buffer *out,
+                                           struct vxc_error *err)
 {
     struct vxc_buffer compares = {0}, then_raw = {0}, else_raw = {0};
     int rv;
@@ -228,8 +229,9 @@ static bool is_value_borrowed(const struct vxc_request *request)
            request->value.size >= VXC_CLIENT_BORROW_SIZE_MIN;
 }
 
-static int write_single_request(const struct vxc_request *request, struct vxc_buffer *out,
-                                struct vxc_slice *lent, size_t *lent_at, struct vxc_error *err)
+[[nodiscard]] static int write_single_request(const struct vxc_request *request,
+                                              struct vxc_buffer *out, struct vxc_slice *lent,
+                                              size_t *lent_at, struct vxc_error *err)
 {
     struct vxc_message m;
     int rv = fill_message(request, &m, err);

@@ -14,8 +14,8 @@ static struct vxc_slice secret_of(const struct vxc_discovery_channel *channel,
     return bytes.size == 0 ? bytes : vxc_secret_trim(bytes);
 }
 
-static int begin_exchange(struct vxc_discovery_channel *channel, bool outgoing,
-                          struct vxc_error *err)
+[[nodiscard]] static int begin_exchange(struct vxc_discovery_channel *channel, bool outgoing,
+                                        struct vxc_error *err)
 {
     const struct vxc_tls_stream *tls = vxc_conn_tls(channel->conn);
 
@@ -30,8 +30,9 @@ static int begin_exchange(struct vxc_discovery_channel *channel, bool outgoing,
 }
 
 /* Signs and sends `m`. `proof` points to its proof field. */
-static int send_signed(struct vxc_discovery_channel *channel, enum vxc_handshake_role prover,
-                       struct vxc_message *m, struct vxc_slice *proof, struct vxc_error *err)
+[[nodiscard]] static int send_signed(struct vxc_discovery_channel *channel,
+                                     enum vxc_handshake_role prover, struct vxc_message *m,
+                                     struct vxc_slice *proof, struct vxc_error *err)
 {
     uint8_t bytes[VXC_PROOF_SIZE];
     int rv = vxc_transcript_sign(&channel->transcript, prover, secret_of(channel, channel->secret),
@@ -45,8 +46,9 @@ static int send_signed(struct vxc_discovery_channel *channel, enum vxc_handshake
     return rv == 0 ? 0 : vxc_error_set(err, rv, "%s", vxc_strerror(rv));
 }
 
-static int verify(struct vxc_discovery_channel *channel, enum vxc_handshake_role prover,
-                  const struct vxc_frame *frame, struct vxc_slice proof, struct vxc_error *err)
+[[nodiscard]] static int verify(struct vxc_discovery_channel *channel,
+                                enum vxc_handshake_role prover, const struct vxc_frame *frame,
+                                struct vxc_slice proof, struct vxc_error *err)
 {
     const struct vxc_slice secrets[VXC_SECRET_COUNT] = {secret_of(channel, VXC_SECRET_OWN),
                                                         secret_of(channel, VXC_SECRET_OTHER)};

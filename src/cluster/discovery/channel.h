@@ -22,17 +22,22 @@ struct vxc_discovery_channel {
 };
 
 /* For the dialer. An error reply is returned in *err. */
-int vxc_discovery_send_request(struct vxc_discovery_channel *channel, const struct vxc_clock *clock,
-                               const struct vxc_discovery_request *request, struct vxc_error *err);
-int vxc_discovery_read_response(struct vxc_discovery_channel *channel,
-                                const struct vxc_frame *frame,
-                                struct vxc_discovery_response *response, struct vxc_error *err);
+[[nodiscard]] int vxc_discovery_send_request(struct vxc_discovery_channel *channel,
+                                             const struct vxc_clock *clock,
+                                             const struct vxc_discovery_request *request,
+                                             struct vxc_error *err);
+[[nodiscard]] int vxc_discovery_read_response(struct vxc_discovery_channel *channel,
+                                              const struct vxc_frame *frame,
+                                              struct vxc_discovery_response *response,
+                                              struct vxc_error *err);
 
 /* For the acceptor. */
-int vxc_discovery_read_request(struct vxc_discovery_channel *channel, const struct vxc_frame *frame,
-                               struct vxc_discovery_request *request, struct vxc_error *err);
-int vxc_discovery_send_response(struct vxc_discovery_channel *channel,
-                                const struct vxc_discovery_response *response,
-                                struct vxc_error *err);
+[[nodiscard]] int vxc_discovery_read_request(struct vxc_discovery_channel *channel,
+                                             const struct vxc_frame *frame,
+                                             struct vxc_discovery_request *request,
+                                             struct vxc_error *err);
+[[nodiscard]] int vxc_discovery_send_response(struct vxc_discovery_channel *channel,
+                                              const struct vxc_discovery_response *response,
+                                              struct vxc_error *err);
 
 #endif

@@ -42,8 +42,8 @@ struct vxc_discovery_options {
                          size_t count);
 };
 
-int vxc_discovery_create(const struct vxc_discovery_options *options,
-                         struct vxc_discovery **discovery, struct vxc_error *err);
+[[nodiscard]] int vxc_discovery_create(const struct vxc_discovery_options *options,
+                                       struct vxc_discovery **discovery, struct vxc_error *err);
 /* Closes its connections. Accepts NULL. */
 void vxc_discovery_free(struct vxc_discovery *discovery);
 

@@ -63,8 +63,9 @@ static bool has_address(const struct vxc_enrollment_context *e, uint64_t id, con
 }
 
 /* Returns 0 if the candidate can be added, or the reason why it must wait. */
-static int check_candidate_can_be_added(const struct vxc_enrollment_context *e,
-                                        const struct membership_scan *s, struct vxc_error *err)
+[[nodiscard]] static int check_candidate_can_be_added(const struct vxc_enrollment_context *e,
+                                                      const struct membership_scan *s,
+                                                      struct vxc_error *err)
 {
     const char *wanted = s->request->address;
     const bool is_complete = s->voters >= vxc_replica_intended_topology(e->replica)->voters;
@@ -103,8 +104,8 @@ static int check_candidate_can_be_added(const struct vxc_enrollment_context *e,
     return 0;
 }
 
-static int propose_member_table_row(const struct vxc_enrollment_context *e,
-                                    const struct membership_scan *s, uint64_t run_id)
+[[nodiscard]] static int propose_member_table_row(const struct vxc_enrollment_context *e,
+                                                  const struct membership_scan *s, uint64_t run_id)
 {
     uint8_t bytes[8];
     const struct vxc_command set = {.op = VXC_OP_MEMBER_SET,
@@ -120,8 +121,9 @@ static int propose_member_table_row(const struct vxc_enrollment_context *e,
 /* A member table row whose id is not in the configuration may be about to be flagged as removed, by
  * a new primary or after vxc member remove. So its id joins the configuration only in the term that
  * wrote the row, and only once. */
-static int add_candidate(const struct vxc_enrollment_context *e, const struct membership_scan *s,
-                         uint64_t term, struct vxc_error *err)
+[[nodiscard]] static int add_candidate(const struct vxc_enrollment_context *e,
+                                       const struct membership_scan *s, uint64_t term,
+                                       struct vxc_error *err)
 {
     int rv = vxc_replica_is_changing_members(e->replica)
                  ? vxc_error_set(err, VXC_EBUSY, "another membership change is in progress")

@@ -84,11 +84,13 @@ enum vxc_formation_step vxc_formation_decide(struct vxc_formation *formation,
 /* The id of the cluster that these founders create. */
 void vxc_founders_cluster_id(const struct vxc_founders *founders, uint8_t id[VXC_CLUSTER_ID_SIZE]);
 /* 16 bytes per founder. VXC_ENOMEM; VXC_EPROTO. */
-int vxc_founders_encode(const struct vxc_founders *founders, struct vxc_buffer *out);
-int vxc_founders_decode(struct vxc_slice bytes, struct vxc_founders *founders);
+[[nodiscard]] int vxc_founders_encode(const struct vxc_founders *founders, struct vxc_buffer *out);
+[[nodiscard]] int vxc_founders_decode(struct vxc_slice bytes, struct vxc_founders *founders);
 
 /* The record as a file (docs/reference/format.md). VXC_ENOMEM; VXC_ECORRUPT, VXC_EVERSION. */
-int vxc_formation_record_encode(const struct vxc_formation_record *record, struct vxc_buffer *out);
-int vxc_formation_record_decode(struct vxc_slice bytes, struct vxc_formation_record *record);
+[[nodiscard]] int vxc_formation_record_encode(const struct vxc_formation_record *record,
+                                              struct vxc_buffer *out);
+[[nodiscard]] int vxc_formation_record_decode(struct vxc_slice bytes,
+                                              struct vxc_formation_record *record);
 
 #endif

@@ -84,7 +84,8 @@ static bool on_progress(void *data, enum vxc_snapshot_step step, uint64_t done, 
 
 /* Rejects a snapshot from a member of this site that may contain entries that a failover has
  * discarded. */
-static int check_snapshot_term(const struct vxc_fetch *f, uint64_t term, struct vxc_error *err)
+[[nodiscard]] static int check_snapshot_term(const struct vxc_fetch *f, uint64_t term,
+                                             struct vxc_error *err)
 {
     if (f->site_term != 0 && (term < f->site_term || !vxc_terms_share_epoch(term, f->site_term))) {
         return vxc_error_set(err, VXC_ENOTFOUND,
@@ -123,7 +124,7 @@ static void *run_unpacker(void *data)
     return NULL;
 }
 
-static int start_unpacker(struct vxc_fetch *f)
+[[nodiscard]] static int start_unpacker(struct vxc_fetch *f)
 {
     int rc;
 

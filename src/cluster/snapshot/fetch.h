@@ -52,8 +52,8 @@ struct vxc_fetch_options {
 };
 
 /* Fails only with VXC_ENOMEM. */
-int vxc_fetch_create(const struct vxc_fetch_options *options, struct vxc_fetch **fetch,
-                     struct vxc_error *err);
+[[nodiscard]] int vxc_fetch_create(const struct vxc_fetch_options *options,
+                                   struct vxc_fetch **fetch, struct vxc_error *err);
 /* Waits for the thread. A partial snapshot stays on disk for the next run. Accepts NULL. */
 void vxc_fetch_free(struct vxc_fetch *fetch);
 

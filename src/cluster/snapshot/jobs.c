@@ -322,8 +322,9 @@ static struct snapshot_job *find_by_owner(struct vxc_snapshot_jobs *jobs, const 
     return s;
 }
 
-static int check_request(struct vxc_snapshot_jobs *jobs,
-                         const struct vxc_snapshot_job_request *request, struct vxc_error *err)
+[[nodiscard]] static int check_request(struct vxc_snapshot_jobs *jobs,
+                                       const struct vxc_snapshot_job_request *request,
+                                       struct vxc_error *err)
 {
     if (jobs == NULL) {
         return vxc_error_set(err, VXC_EUNSUPPORTED, "this node does not support saving snapshots");
@@ -375,7 +376,7 @@ int vxc_snapshot_jobs_begin(struct vxc_snapshot_jobs *jobs,
 
 /* ---- turns ---- */
 
-static int create_spool(struct snapshot_job *s)
+[[nodiscard]] static int create_spool(struct snapshot_job *s)
 {
     s->spool = vxc_spool_create(0);
     if (s->spool == NULL) {

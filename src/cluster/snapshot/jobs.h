@@ -42,8 +42,8 @@ struct vxc_snapshot_jobs_options {
 };
 
 /* Also removes the spill directory. VXC_ENOMEM. */
-int vxc_snapshot_jobs_create(const struct vxc_snapshot_jobs_options *options,
-                             struct vxc_snapshot_jobs **out, struct vxc_error *err);
+[[nodiscard]] int vxc_snapshot_jobs_create(const struct vxc_snapshot_jobs_options *options,
+                                           struct vxc_snapshot_jobs **out, struct vxc_error *err);
 /* Call before closing the store. */
 void vxc_snapshot_jobs_free(struct vxc_snapshot_jobs *jobs);
 
@@ -70,9 +70,9 @@ struct vxc_snapshot_job_request {
 
 /* VXC_EBUSY: there is no state, the owner has a snapshot, or this one is not streamed and would
  * have to wait. VXC_EINVAL: unknown compression. VXC_ENOMEM. */
-int vxc_snapshot_jobs_begin(struct vxc_snapshot_jobs *jobs,
-                            const struct vxc_snapshot_job_request *request, uint64_t *id,
-                            struct vxc_error *err);
+[[nodiscard]] int vxc_snapshot_jobs_begin(struct vxc_snapshot_jobs *jobs,
+                                          const struct vxc_snapshot_job_request *request,
+                                          uint64_t *id, struct vxc_error *err);
 /* Cancels a save that is in progress, and waits for its thread. */
 void vxc_snapshot_jobs_cancel_save(struct vxc_snapshot_jobs *jobs);
 /* Returns ms until the next turn. `log_bytes` is the Raft log that is held for the snapshots. */
@@ -92,14 +92,15 @@ struct vxc_snapshot_job_status {
 };
 /* Reports a snapshot's progress. VXC_ENOTFOUND: the owner has no such snapshot. Any other error is
  * the snapshot's own failure, and drops it. */
-int vxc_snapshot_jobs_poll(struct vxc_snapshot_jobs *jobs, const void *owner, uint64_t id,
-                           struct vxc_snapshot_job_status *view, struct vxc_error *err);
+[[nodiscard]] int vxc_snapshot_jobs_poll(struct vxc_snapshot_jobs *jobs, const void *owner,
+                                         uint64_t id, struct vxc_snapshot_job_status *view,
+                                         struct vxc_error *err);
 /* Replaces the contents of `out` with at most `size` bytes from `offset`. VXC_EBUSY: they are not
  * written yet. VXC_EINVAL: they were released. Other errors are those of
  * vxc_snapshot_jobs_poll(). */
-int vxc_snapshot_jobs_read(struct vxc_snapshot_jobs *jobs, const void *owner, uint64_t id,
-                           uint64_t offset, uint32_t size, struct vxc_buffer *out,
-                           struct vxc_error *err);
+[[nodiscard]] int vxc_snapshot_jobs_read(struct vxc_snapshot_jobs *jobs, const void *owner,
+                                         uint64_t id, uint64_t offset, uint32_t size,
+                                         struct vxc_buffer *out, struct vxc_error *err);
 /* Discards the bytes before `offset`, if the owner's snapshot is streamed. */
 void vxc_snapshot_jobs_discard_bytes_before(struct vxc_snapshot_jobs *jobs, const void *owner,
                                             uint64_t offset);

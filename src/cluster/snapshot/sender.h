@@ -48,8 +48,9 @@ struct vxc_snapshot_sender_options {
 };
 
 /* Also removes options->directory. VXC_ENOMEM. */
-int vxc_snapshot_sender_create(const struct vxc_snapshot_sender_options *options,
-                               struct vxc_snapshot_sender **sender, struct vxc_error *err);
+[[nodiscard]] int vxc_snapshot_sender_create(const struct vxc_snapshot_sender_options *options,
+                                             struct vxc_snapshot_sender **sender,
+                                             struct vxc_error *err);
 /* Call before closing the store. Accepts NULL. */
 void vxc_snapshot_sender_free(struct vxc_snapshot_sender *sender);
 

@@ -21,24 +21,27 @@
 
 /* Checks that the log continues where the state ends. VXC_ECORRUPT: the state is missing or too old
  * for the log to bring it up to date. */
-int vxc_recovery_check_state(const struct vxc_log *log, const struct vxc_store_meta *state,
-                             struct vxc_error *err);
+[[nodiscard]] int vxc_recovery_check_state(const struct vxc_log *log,
+                                           const struct vxc_store_meta *state,
+                                           struct vxc_error *err);
 
 /* Runs all checks; VXC_ECORRUPT with the reason. `joins`: the node is waiting for the log of a
  * cluster that added it, so it may have a term but no entries. */
-int vxc_recovery_check(const struct vxc_log *log, const struct vxc_store_meta *state,
-                       const struct vxc_vote *vote, bool joins, struct vxc_error *err);
+[[nodiscard]] int vxc_recovery_check(const struct vxc_log *log, const struct vxc_store_meta *state,
+                                     const struct vxc_vote *vote, bool joins,
+                                     struct vxc_error *err);
 
 /* If the node is empty, durably writes term 1 and entry 1, which are identical on all voters of a
  * new cluster. Can fail with VXC_ENOSPC. */
-int vxc_recovery_bootstrap(struct vxc_log *log, const struct vxc_store_meta *state,
-                           struct vxc_vote_file *file, struct vxc_vote *vote,
-                           const struct vxc_configuration *initial, struct vxc_error *err);
+[[nodiscard]] int vxc_recovery_bootstrap(struct vxc_log *log, const struct vxc_store_meta *state,
+                                         struct vxc_vote_file *file, struct vxc_vote *vote,
+                                         const struct vxc_configuration *initial,
+                                         struct vxc_error *err);
 
 /* Starts the engine with the terms and configurations in the log, on top of `state` (index 0 = no
  * state). */
-int vxc_recovery_start_engine(struct vxc_engine *engine, uint64_t now_ms, struct vxc_log *log,
-                              const struct vxc_log_base *state, const struct vxc_vote *vote,
-                              struct vxc_error *err);
+[[nodiscard]] int vxc_recovery_start_engine(struct vxc_engine *engine, uint64_t now_ms,
+                                            struct vxc_log *log, const struct vxc_log_base *state,
+                                            const struct vxc_vote *vote, struct vxc_error *err);
 
 #endif

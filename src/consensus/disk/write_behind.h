@@ -109,10 +109,10 @@ struct vxc_write_behind {
 
 /* Reads the position of the store's last commit. `idle_ms`, `sync_log_bytes`: 0 = default. Can fail
  * with VXC_ENOMEM. */
-int vxc_write_behind_init(struct vxc_write_behind *write_behind, struct vxc_table *table,
-                          struct vxc_store *store, struct vxc_fsm *fsm,
-                          const struct vxc_budget *budget, uint64_t idle_ms,
-                          uint64_t sync_log_bytes);
+[[nodiscard]] int vxc_write_behind_init(struct vxc_write_behind *write_behind,
+                                        struct vxc_table *table, struct vxc_store *store,
+                                        struct vxc_fsm *fsm, const struct vxc_budget *budget,
+                                        uint64_t idle_ms, uint64_t sync_log_bytes);
 void vxc_write_behind_deinit(struct vxc_write_behind *write_behind);
 
 /* ---- notifications ---- */

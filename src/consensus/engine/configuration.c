@@ -16,7 +16,7 @@ int vxc_configuration_find(const struct vxc_configuration *configuration, uint64
     return -1;
 }
 
-static int read_member(struct vxc_reader *reader, struct vxc_configuration *out)
+[[nodiscard]] static int read_member(struct vxc_reader *reader, struct vxc_configuration *out)
 {
     char expected[ADDRESS_SIZE_MAX];
     uint64_t id = vxc_reader_u64(reader);

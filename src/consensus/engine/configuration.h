@@ -32,10 +32,12 @@ struct vxc_configuration {
 };
 
 /* VXC_ECORRUPT on anything that encode() would not have written. */
-int vxc_configuration_decode(struct vxc_slice bytes, struct vxc_configuration *configuration);
+[[nodiscard]] int vxc_configuration_decode(struct vxc_slice bytes,
+                                           struct vxc_configuration *configuration);
 
 /* Appends to `out`, which is unchanged on VXC_ENOMEM. */
-int vxc_configuration_encode(const struct vxc_configuration *configuration, struct vxc_buffer *out);
+[[nodiscard]] int vxc_configuration_encode(const struct vxc_configuration *configuration,
+                                           struct vxc_buffer *out);
 
 /* The position of `id` among the members, or -1. */
 int vxc_configuration_find(const struct vxc_configuration *configuration, uint64_t id);

@@ -127,7 +127,7 @@ int vxc_engine_step(struct vxc_engine *engine, uint64_t now_ms, struct raft_even
 }
 
 /* vxc_engine_step() for an event without a snapshot. */
-static int step(struct vxc_engine *engine, uint64_t now_ms, struct raft_event *event)
+[[nodiscard]] static int step(struct vxc_engine *engine, uint64_t now_ms, struct raft_event *event)
 {
     return vxc_engine_step(engine, now_ms, event, vxc_slice(NULL, 0));
 }
@@ -259,8 +259,9 @@ void vxc_engine_free(struct vxc_engine *engine)
 
 /* Collects the terms and types of the entries. Configuration payloads are copied, because the log
  * may lend only one at a time. *newest receives the last configuration after the base. */
-static int load_entries(const struct vxc_engine_start *start, struct raft_entry *entries,
-                        uint64_t count, struct vxc_configuration *newest, struct vxc_error *err)
+[[nodiscard]] static int load_entries(const struct vxc_engine_start *start,
+                                      struct raft_entry *entries, uint64_t count,
+                                      struct vxc_configuration *newest, struct vxc_error *err)
 {
     uint64_t known = start->base == NULL ? 0 : start->base->configuration_index;
 
@@ -315,8 +316,9 @@ static int increment_term(const struct vxc_engine *engine, uint64_t *term, uint6
     return engine->options.store_vote(engine->options.data, *term, *voted_for);
 }
 
-static int validate_start_state(const struct vxc_engine_start *start, uint64_t count,
-                                struct vxc_configuration *newest, struct vxc_error *err)
+[[nodiscard]] static int validate_start_state(const struct vxc_engine_start *start, uint64_t count,
+                                              struct vxc_configuration *newest,
+                                              struct vxc_error *err)
 {
     if (count > UINT32_MAX) {
         return vxc_error_set(err, VXC_ELIMIT, "the Raft log has too many entries (%" PRIu64 ")",
@@ -613,7 +615,7 @@ void vxc_engine_timeout(struct vxc_engine *engine, uint64_t now_ms)
     (void)step(engine, now_ms, &(struct raft_event){.type = RAFT_TIMEOUT});
 }
 
-static int start_transfer(struct vxc_engine *engine, uint64_t now_ms, uint64_t id)
+[[nodiscard]] static int start_transfer(struct vxc_engine *engine, uint64_t now_ms, uint64_t id)
 {
     struct raft_event event = {.type = RAFT_TRANSFER, .transfer = {.server_id = id}};
 

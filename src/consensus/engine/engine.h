@@ -125,14 +125,14 @@ struct vxc_engine_start {
 /* The version of the linked libraft: 2201 is 0.22.1. Thread-safe. */
 unsigned vxc_engine_version(void);
 
-int vxc_engine_create(const struct vxc_engine_options *options, struct vxc_engine **engine,
-                      struct vxc_error *err);
+[[nodiscard]] int vxc_engine_create(const struct vxc_engine_options *options,
+                                    struct vxc_engine **engine, struct vxc_error *err);
 void vxc_engine_free(struct vxc_engine *engine); /* accepts NULL */
 
 /* Must be the first event. A sole voter durably increments its term (G3), and is leader on return.
  * On VXC_ECORRUPT, VXC_ENOMEM or VXC_ENOSPC, the engine is not started. */
-int vxc_engine_start(struct vxc_engine *engine, uint64_t now_ms,
-                     const struct vxc_engine_start *start, struct vxc_error *err);
+[[nodiscard]] int vxc_engine_start(struct vxc_engine *engine, uint64_t now_ms,
+                                   const struct vxc_engine_start *start, struct vxc_error *err);
 
 /* ---- events ---- */
 
@@ -141,8 +141,8 @@ int vxc_engine_start(struct vxc_engine *engine, uint64_t now_ms,
  * engine is unchanged and the caller removes the entry: VXC_ENOTPRIMARY, VXC_EBUSY (a configuration
  * change while one is pending, or before an entry of this term is applied: G4), VXC_ENOSPC,
  * VXC_ECORRUPT (an invalid configuration). */
-int vxc_engine_submit(struct vxc_engine *engine, uint64_t now_ms,
-                      const struct vxc_engine_entry *entry);
+[[nodiscard]] int vxc_engine_submit(struct vxc_engine *engine, uint64_t now_ms,
+                                    const struct vxc_engine_entry *entry);
 
 /* Reports that the entries up to `index` are durable and still match the engine's. Ignored if
  * already reported. */
@@ -172,8 +172,8 @@ void vxc_engine_timeout(struct vxc_engine *engine, uint64_t now_ms);
 
 /* Processes a message. Each peer's messages must arrive in order, with none from an older
  * connection. VXC_EPROTO: the message is invalid and was ignored. */
-int vxc_engine_receive(struct vxc_engine *engine, uint64_t now_ms,
-                       const struct vxc_engine_message *message);
+[[nodiscard]] int vxc_engine_receive(struct vxc_engine *engine, uint64_t now_ms,
+                                     const struct vxc_engine_message *message);
 
 /* A leader counts `peer` as responsive, although it has acknowledged nothing new. */
 void vxc_engine_record_peer_contact(struct vxc_engine *engine, uint64_t now_ms, uint64_t peer);
@@ -181,7 +181,7 @@ void vxc_engine_record_peer_contact(struct vxc_engine *engine, uint64_t now_ms, 
 /* Transfers leadership to `id` (0 = the best voter). Nothing can be submitted until that succeeds
  * or an election timeout passes. Fails with VXC_ENOTPRIMARY, or VXC_EINVAL if the target is not
  * another voter. */
-int vxc_engine_transfer(struct vxc_engine *engine, uint64_t now_ms, uint64_t id);
+[[nodiscard]] int vxc_engine_transfer(struct vxc_engine *engine, uint64_t now_ms, uint64_t id);
 
 /* The target of the transfer in progress; 0 = none. */
 uint64_t vxc_engine_transferee(const struct vxc_engine *engine);
@@ -231,7 +231,8 @@ bool vxc_engine_can_submit(const struct vxc_engine *engine);
 struct vxc_engine_next_entry {
     uint64_t index, term;
 };
-int vxc_engine_next_entry(const struct vxc_engine *engine, struct vxc_engine_next_entry *next);
+[[nodiscard]] int vxc_engine_next_entry(const struct vxc_engine *engine,
+                                        struct vxc_engine_next_entry *next);
 /* The newest configuration, committed or not. */
 void vxc_engine_configuration(const struct vxc_engine *engine,
                               struct vxc_configuration *configuration);

@@ -87,8 +87,8 @@ struct vxc_engine {
 
 /* Feeds one event to libraft and carries out its updates, in the order given in engine.h. Only a
  * submit or a transfer may fail. `configuration` belongs to an offered snapshot. */
-int vxc_engine_step(struct vxc_engine *engine, uint64_t now_ms, struct raft_event *event,
-                    struct vxc_slice configuration);
+[[nodiscard]] int vxc_engine_step(struct vxc_engine *engine, uint64_t now_ms,
+                                  struct raft_event *event, struct vxc_slice configuration);
 
 /* Starts the pending transfer once the transferee has the whole log, or abandons it at its deadline
  * (G7). */

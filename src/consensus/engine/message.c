@@ -400,8 +400,8 @@ static void receive_vote_result(struct vxc_engine *engine, uint64_t now_ms,
     receive(engine, now_ms, &out, message->peer, vxc_slice(NULL, 0));
 }
 
-static int receive_snapshot(struct vxc_engine *engine, uint64_t now_ms,
-                            const struct vxc_engine_message *message)
+[[nodiscard]] static int receive_snapshot(struct vxc_engine *engine, uint64_t now_ms,
+                                          const struct vxc_engine_message *message)
 {
     struct raft_message out = {.type = RAFT_INSTALL_SNAPSHOT};
     struct vxc_configuration configuration;

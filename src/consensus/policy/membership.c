@@ -30,9 +30,9 @@ int vxc_membership_not_found_error(const struct vxc_configuration *configuration
 
 /* Requires a reachable majority of these voters. Otherwise the change would stay pending until a
  * voter returns, and could be neither undone nor followed by another. */
-static int require_majority_up(const struct vxc_membership_view *view,
-                               const struct vxc_configuration *configuration, const char *tense,
-                               struct vxc_error *err)
+[[nodiscard]] static int require_majority_up(const struct vxc_membership_view *view,
+                                             const struct vxc_configuration *configuration,
+                                             const char *tense, struct vxc_error *err)
 {
     const uint32_t voters = vxc_configuration_voters(configuration);
     struct vxc_configuration unreachable_voters = {0};
@@ -59,16 +59,17 @@ static int require_majority_up(const struct vxc_membership_view *view,
 
 /* Requires majorities of the old voters, which may have to elect a primary before the change
  * reaches them, and of the new voters, which commit it. */
-static int require_majorities_up(const struct vxc_membership_view *view,
-                                 const struct vxc_configuration *next, struct vxc_error *err)
+[[nodiscard]] static int require_majorities_up(const struct vxc_membership_view *view,
+                                               const struct vxc_configuration *next,
+                                               struct vxc_error *err)
 {
     int rv = require_majority_up(view, view->configuration, "are", err);
 
     return rv != 0 ? rv : require_majority_up(view, next, "would be", err);
 }
 
-static int plan_add(const struct vxc_membership_view *view, uint64_t id,
-                    struct vxc_configuration *next, struct vxc_error *err)
+[[nodiscard]] static int plan_add(const struct vxc_membership_view *view, uint64_t id,
+                                  struct vxc_configuration *next, struct vxc_error *err)
 {
     if (vxc_configuration_find(next, id) >= 0) {
         return vxc_error_set(err, VXC_EEXISTS, "node %" PRIu64 " is already a member", id);
@@ -88,8 +89,8 @@ static int plan_add(const struct vxc_membership_view *view, uint64_t id,
     return require_majorities_up(view, next, err);
 }
 
-static int plan_promote(const struct vxc_membership_view *view, uint64_t id,
-                        struct vxc_configuration *next, struct vxc_error *err)
+[[nodiscard]] static int plan_promote(const struct vxc_membership_view *view, uint64_t id,
+                                      struct vxc_configuration *next, struct vxc_error *err)
 {
     int at = vxc_configuration_find(next, id);
     uint64_t match_index;
@@ -118,8 +119,10 @@ static int plan_promote(const struct vxc_membership_view *view, uint64_t id,
     return require_majorities_up(view, next, err);
 }
 
-static int plan_demote_or_remove(const struct vxc_membership_view *view, bool is_demotion,
-                                 uint64_t id, struct vxc_configuration *next, struct vxc_error *err)
+[[nodiscard]] static int plan_demote_or_remove(const struct vxc_membership_view *view,
+                                               bool is_demotion, uint64_t id,
+                                               struct vxc_configuration *next,
+                                               struct vxc_error *err)
 {
     const int at = vxc_configuration_find(next, id);
     bool voter;

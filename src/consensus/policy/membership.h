@@ -39,11 +39,12 @@ enum vxc_membership_change {
 enum { VXC_MEMBER_LAG_MAX = 256 };
 
 /* Returns 0 and the next configuration, or an error with the reason and the remedy. */
-int vxc_membership_plan(const struct vxc_membership_view *view, enum vxc_membership_change change,
-                        uint64_t id, struct vxc_configuration *next, struct vxc_error *err);
+[[nodiscard]] int vxc_membership_plan(const struct vxc_membership_view *view,
+                                      enum vxc_membership_change change, uint64_t id,
+                                      struct vxc_configuration *next, struct vxc_error *err);
 
 /* Returns VXC_ENOTFOUND for an id that is not a member, with a message that lists the members. */
-int vxc_membership_not_found_error(const struct vxc_configuration *configuration, uint64_t id,
-                                   struct vxc_error *err);
+[[nodiscard]] int vxc_membership_not_found_error(const struct vxc_configuration *configuration,
+                                                 uint64_t id, struct vxc_error *err);
 
 #endif

@@ -91,7 +91,8 @@ static void collect_facts(const struct vxc_replica *replica, struct vxc_handover
 
 /* ---- transfers on request ---- */
 
-static int check_transferee(const struct vxc_replica *replica, uint64_t id, struct vxc_error *err)
+[[nodiscard]] static int check_transferee(const struct vxc_replica *replica, uint64_t id,
+                                          struct vxc_error *err)
 {
     struct vxc_configuration newest;
     enum vxc_impairment impairment;

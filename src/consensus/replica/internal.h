@@ -431,7 +431,7 @@ static inline uint64_t vxc_replica_now_ns(const struct vxc_replica *replica)
 [[noreturn]] void vxc_replica_fatal_read_error(const struct vxc_error *err, const char *operation);
 
 /* The engine's store_vote hook. Any other caller must restart the engine afterward. */
-int vxc_replica_store_vote(void *data, uint64_t term, uint64_t voted_for);
+[[nodiscard]] int vxc_replica_store_vote(void *data, uint64_t term, uint64_t voted_for);
 /* Starts a new engine from the log and the stored vote. */
 void vxc_replica_restart_engine(struct vxc_replica *replica);
 
@@ -453,10 +453,11 @@ uint64_t vxc_replica_member_lag_ms(const struct vxc_replica *replica, uint64_t i
 
 /* 0: pass the message to the engine; VXC_ECANCELED: drop it; other errors as for
  * vxc_replica_receive(). */
-int vxc_replica_check_epoch(struct vxc_replica *replica, const struct vxc_engine_message *m);
+[[nodiscard]] int vxc_replica_check_epoch(struct vxc_replica *replica,
+                                          const struct vxc_engine_message *m);
 /* Removes the entries from `index` on in favor of a log that ends in `term`. Entries of another
  * epoch are passed to on_discard first. VXC_ENOSPC and VXC_ENOMEM leave the log unchanged. */
-int vxc_replica_truncate(struct vxc_replica *replica, uint64_t index, uint64_t term);
+[[nodiscard]] int vxc_replica_truncate(struct vxc_replica *replica, uint64_t index, uint64_t term);
 uint64_t vxc_replica_newest_config_epoch(const struct vxc_replica *replica);
 /* Whether the node's term belongs to an epoch whose configuration is not in its log yet. It must
  * not campaign then, because it would ask the old voters. */
@@ -480,12 +481,12 @@ bool vxc_replica_scan_log_for_sites(struct vxc_replica *replica, uint64_t bytes_
 /* ---- sites/switchover.c ---- */
 
 /* VXC_ENOTFOUND if no member is in the site; the text lists the sites. */
-int vxc_replica_check_site_exists(const struct vxc_replica *replica, const char *site,
-                                  struct vxc_error *err);
+[[nodiscard]] int vxc_replica_check_site_exists(const struct vxc_replica *replica, const char *site,
+                                                struct vxc_error *err);
 
 /* Checks that the reachable members allow a switchover to the site. */
-int vxc_replica_check_switchover(const struct vxc_replica *replica, const char *site,
-                                 struct vxc_error *err);
+[[nodiscard]] int vxc_replica_check_switchover(const struct vxc_replica *replica, const char *site,
+                                               struct vxc_error *err);
 
 /* ---- sites/failover.c ---- */
 
@@ -503,7 +504,7 @@ bool vxc_failover_log_is_more_recent(const struct vxc_peer_failover_poll_result 
 void vxc_replica_begin_log_copy(struct vxc_replica *replica,
                                 const struct vxc_failover_polled_member *source);
 /* 0: complete; VXC_EBUSY: in progress; VXC_ECONFLICT: log_copy.failure has the reason. */
-int vxc_replica_continue_log_copy(struct vxc_replica *replica, uint64_t now_ms);
+[[nodiscard]] int vxc_replica_continue_log_copy(struct vxc_replica *replica, uint64_t now_ms);
 void vxc_replica_on_log_copy_entries(struct vxc_replica *replica, uint64_t id,
                                      const struct vxc_engine_message *m);
 /* Fills in a VXC_PEER_LOG that has only its prev_index, just before it is sent. */
@@ -566,8 +567,9 @@ void vxc_replica_checkpoint_if_due(struct vxc_replica *replica, uint64_t now_ms)
 uint64_t vxc_replica_serve_reads(struct vxc_replica *replica);
 /* Appends an entry to the log and submits it to the engine. The payload is borrowed. Can fail with
  * VXC_ENOSPC or VXC_ENOMEM. */
-int vxc_replica_submit_entry(struct vxc_replica *replica, const struct vxc_engine_next_entry *next,
-                             uint16_t type, struct vxc_slice payload);
+[[nodiscard]] int vxc_replica_submit_entry(struct vxc_replica *replica,
+                                           const struct vxc_engine_next_entry *next, uint16_t type,
+                                           struct vxc_slice payload);
 void vxc_replica_fail_proposal(void *data, struct vxc_proposal *proposal, int code);
 /* Fails all pending proposals, reads and membership changes. */
 void vxc_replica_fail_pending_requests(struct vxc_replica *replica, int open_code);
@@ -580,11 +582,13 @@ bool vxc_replica_member_is_up(const struct vxc_replica *replica, uint64_t id);
  * answered it. */
 bool vxc_replica_member_is_confirmed_up(const struct vxc_replica *replica, uint64_t id);
 /* 0 if a membership change may begin. */
-int vxc_replica_check_can_change_members(const struct vxc_replica *replica, struct vxc_error *err);
+[[nodiscard]] int vxc_replica_check_can_change_members(const struct vxc_replica *replica,
+                                                       struct vxc_error *err);
 /* `target` is the site of the switchover that makes the change, or "". */
-int vxc_replica_change_members(struct vxc_replica *replica, enum vxc_membership_change kind,
-                               uint64_t id, const char *target, struct vxc_proposal *proposal,
-                               struct vxc_error *err);
+[[nodiscard]] int vxc_replica_change_members(struct vxc_replica *replica,
+                                             enum vxc_membership_change kind, uint64_t id,
+                                             const char *target, struct vxc_proposal *proposal,
+                                             struct vxc_error *err);
 /* Once per turn: submits or refuses a membership change that waits for its liveness probes. Returns
  * ms until the next call. */
 uint64_t vxc_replica_continue_liveness_check(struct vxc_replica *replica, uint64_t now_ms);
@@ -602,7 +606,8 @@ void vxc_replica_record_topology_change(struct vxc_replica *replica,
                                         enum vxc_membership_change change, uint64_t id,
                                         const char *target);
 /* Proposes the current intended topology. Errors as for vxc_replica_propose(). */
-int vxc_replica_write_topology(struct vxc_replica *replica, struct vxc_proposal *proposal);
+[[nodiscard]] int vxc_replica_write_topology(struct vxc_replica *replica,
+                                             struct vxc_proposal *proposal);
 
 /* ---- reclaim.c ---- */
 
@@ -614,7 +619,7 @@ uint8_t vxc_replica_next_entry_expiry_flags(const struct vxc_replica *replica);
 /* ---- time.c ---- */
 
 /* At startup: continues from the log and the time record. Fails if the log cannot be read. */
-int vxc_replica_resume_time(struct vxc_replica *replica, struct vxc_error *err);
+[[nodiscard]] int vxc_replica_resume_time(struct vxc_replica *replica, struct vxc_error *err);
 /* Once per turn. */
 void vxc_replica_update_time(struct vxc_replica *replica);
 /* Call before appending a command entry, except as the primary. */

@@ -100,8 +100,8 @@ int vxc_replica_check_can_change_members(const struct vxc_replica *replica, stru
     return 0;
 }
 
-static int plan_member_change(struct vxc_replica *replica, struct vxc_configuration *next,
-                              struct vxc_error *err)
+[[nodiscard]] static int plan_member_change(struct vxc_replica *replica,
+                                            struct vxc_configuration *next, struct vxc_error *err)
 {
     const struct vxc_replica_member_change *change = &replica->change;
     const bool is_switchover = change->target[0] != '\0';
@@ -128,8 +128,8 @@ static int plan_member_change(struct vxc_replica *replica, struct vxc_configurat
 
 /* The intended topology precedes the configuration in the log, so that no later primary
  * misinterprets the change. */
-static int submit_change(struct vxc_replica *replica, const struct vxc_configuration *next,
-                         struct vxc_error *err)
+[[nodiscard]] static int submit_change(struct vxc_replica *replica,
+                                       const struct vxc_configuration *next, struct vxc_error *err)
 {
     struct vxc_replica_member_change *change = &replica->change;
     struct vxc_engine_next_entry position;
@@ -168,7 +168,7 @@ static void probe_members(struct vxc_replica *replica)
 }
 
 /* Adding or removing a standby needs no liveness check, because the quorum is unchanged. */
-static int begin_change(struct vxc_replica *replica, struct vxc_error *err)
+[[nodiscard]] static int begin_change(struct vxc_replica *replica, struct vxc_error *err)
 {
     struct vxc_replica_member_change *change = &replica->change;
     struct vxc_configuration next;

@@ -478,8 +478,8 @@ static bool lacked_space_for_entries(const struct vxc_replica *replica,
            replica->vote.term == append->term && !VXC_PLANTED(space_failed_append_unanswered);
 }
 
-static int handle_engine_message(struct vxc_replica *replica,
-                                 const struct vxc_peer_message *message)
+[[nodiscard]] static int handle_engine_message(struct vxc_replica *replica,
+                                               const struct vxc_peer_message *message)
 {
     struct vxc_engine_message engine = message->engine;
     int rv;
@@ -530,8 +530,9 @@ static int handle_engine_message(struct vxc_replica *replica,
     return rv;
 }
 
-static int handle_site_message(struct vxc_replica *replica, struct vxc_replica_peer *peer,
-                               const struct vxc_peer_message *message)
+[[nodiscard]] static int handle_site_message(struct vxc_replica *replica,
+                                             struct vxc_replica_peer *peer,
+                                             const struct vxc_peer_message *message)
 {
     struct vxc_peer_message response = {.type = VXC_PEER_FAILOVER_POLL_RESULT};
 

@@ -43,7 +43,8 @@ int vxc_replica_submit_entry(struct vxc_replica *replica, const struct vxc_engin
 }
 
 /* Submits the open entry, even if it is empty. */
-static int submit_open_entry(struct vxc_replica *replica, const struct vxc_engine_next_entry *next)
+[[nodiscard]] static int submit_open_entry(struct vxc_replica *replica,
+                                           const struct vxc_engine_next_entry *next)
 {
     const uint8_t flags = vxc_replica_next_entry_expiry_flags(replica);
 

@@ -134,7 +134,7 @@ static void install_snapshot(void *data, const struct vxc_log_base *base)
     replica->install_pending = true;
 }
 
-static int create_engine(struct vxc_replica *replica, struct vxc_error *err)
+[[nodiscard]] static int create_engine(struct vxc_replica *replica, struct vxc_error *err)
 {
     struct vxc_engine_options options = {
         .node_id = replica->options.node_id,
@@ -153,7 +153,7 @@ static int create_engine(struct vxc_replica *replica, struct vxc_error *err)
 }
 
 /* Starts the engine, with the applied state as its snapshot. */
-static int start_engine(struct vxc_replica *replica, struct vxc_error *err)
+[[nodiscard]] static int start_engine(struct vxc_replica *replica, struct vxc_error *err)
 {
     const uint64_t index = vxc_replica_applied_or_paused_index(replica);
     struct vxc_log_base state = {
@@ -467,7 +467,7 @@ static void free_replica(struct vxc_replica *replica)
     vxc_free(replica);
 }
 
-static int recover(struct vxc_replica *replica, struct vxc_error *err)
+[[nodiscard]] static int recover(struct vxc_replica *replica, struct vxc_error *err)
 {
     const struct vxc_replica_options *options = &replica->options;
     const struct vxc_store_meta *state = vxc_store_meta(options->store);

@@ -144,8 +144,8 @@ struct vxc_replica_options {
 /* Starts a replica: checks the log against the state, bootstraps an empty directory (entry 1) and
  * starts the engine. The owner then calls turn(), which replays the log. VXC_ECORRUPT if, for
  * example, the log ends before the state's applied index. */
-int vxc_replica_start(const struct vxc_replica_options *options, struct vxc_replica **replica,
-                      struct vxc_error *err);
+[[nodiscard]] int vxc_replica_start(const struct vxc_replica_options *options,
+                                    struct vxc_replica **replica, struct vxc_error *err);
 
 /* Stops and frees the replica, after flushing the log and committing and syncing the state. Pending
  * proposals get VXC_EUNKNOWN. */
@@ -153,8 +153,9 @@ void vxc_replica_stop(struct vxc_replica *replica);
 
 /* Copies a command into the open entry. `proposal` is NULL if no result is needed. Nothing is added
  * on error: VXC_ENOTPRIMARY, VXC_EBUSY (a limit in limits.h), VXC_ENOSPC or VXC_ETOOBIG. */
-int vxc_replica_propose(struct vxc_replica *replica, const struct vxc_command *command,
-                        struct vxc_proposal *proposal);
+[[nodiscard]] int vxc_replica_propose(struct vxc_replica *replica,
+                                      const struct vxc_command *command,
+                                      struct vxc_proposal *proposal);
 
 /* Does the work of one loop iteration. Returns the most milliseconds until the next call. */
 uint64_t vxc_replica_turn(struct vxc_replica *replica);
@@ -166,7 +167,8 @@ void vxc_replica_on_store_fd_readable(struct vxc_replica *replica);
  * round; all reads of one turn share a round. With `spacing_ms`, the round may be delayed until
  * that long after the previous one, so that more reads share it. Fails with VXC_ENOTPRIMARY, or
  * VXC_EBUSY if a new primary is not ready. */
-int vxc_replica_read(struct vxc_replica *replica, uint32_t spacing_ms, uint64_t *round);
+[[nodiscard]] int vxc_replica_read(struct vxc_replica *replica, uint32_t spacing_ms,
+                                   uint64_t *round);
 /* A ReadIndex round that a quorum has confirmed, but whose reads still wait for overdue expiries; 0
  * = none. It suffices for renewing a lease. */
 uint64_t vxc_replica_read_round_awaiting_expiry(const struct vxc_replica *replica);
@@ -183,7 +185,8 @@ bool vxc_replica_can_make_progress(const struct vxc_replica *replica);
 /* Processes a peer's message. VXC_EPROTO: the message is invalid, and the connection should be
  * closed. VXC_ECONFLICT: the peer is in a rival epoch with the same number. VXC_EFOREIGN: this node
  * is a voter of an epoch that another site has superseded, and must stop. */
-int vxc_replica_receive(struct vxc_replica *replica, const struct vxc_peer_message *message);
+[[nodiscard]] int vxc_replica_receive(struct vxc_replica *replica,
+                                      const struct vxc_peer_message *message);
 
 /* Call when part of a message from `peer` has arrived. */
 void vxc_replica_on_partial_message(struct vxc_replica *replica, uint64_t peer);
@@ -250,17 +253,17 @@ uint64_t vxc_replica_configuration_index(const struct vxc_replica *replica);
  * (another change is in progress), VXC_EINVAL (the cluster would lose its quorum or shrink to one
  * voter), VXC_ENOTFOUND, VXC_EEXISTS, VXC_ELIMIT. A change of the voters counts only members that
  * respond after the call, so on_result can report the same errors. */
-int vxc_replica_add_standby(struct vxc_replica *replica, uint64_t id, struct vxc_proposal *proposal,
-                            struct vxc_error *err);
+[[nodiscard]] int vxc_replica_add_standby(struct vxc_replica *replica, uint64_t id,
+                                          struct vxc_proposal *proposal, struct vxc_error *err);
 /* Makes a standby a voter. VXC_EBUSY if it has not caught up. */
-int vxc_replica_promote(struct vxc_replica *replica, uint64_t id, struct vxc_proposal *proposal,
-                        struct vxc_error *err);
+[[nodiscard]] int vxc_replica_promote(struct vxc_replica *replica, uint64_t id,
+                                      struct vxc_proposal *proposal, struct vxc_error *err);
 /* Makes a member a standby that discovery does not promote again. It may already be a standby.
  * Needs state format 5. */
-int vxc_replica_demote(struct vxc_replica *replica, uint64_t id, struct vxc_proposal *proposal,
-                       struct vxc_error *err);
-int vxc_replica_remove(struct vxc_replica *replica, uint64_t id, struct vxc_proposal *proposal,
-                       struct vxc_error *err);
+[[nodiscard]] int vxc_replica_demote(struct vxc_replica *replica, uint64_t id,
+                                     struct vxc_proposal *proposal, struct vxc_error *err);
+[[nodiscard]] int vxc_replica_remove(struct vxc_replica *replica, uint64_t id,
+                                     struct vxc_proposal *proposal, struct vxc_error *err);
 /* The primary's in-memory intended topology, which may not be stored yet; elsewhere, the stored
  * one. */
 const struct vxc_intended_topology *
@@ -271,7 +274,8 @@ bool vxc_replica_has_voter_vacancy_for(struct vxc_replica *replica, uint64_t id)
 bool vxc_replica_is_changing_members(const struct vxc_replica *replica);
 /* Transfers the primary role to `id` (0 = the best follower); on_role reports the outcome.
  * VXC_EBUSY if that member is more impaired than this one. */
-int vxc_replica_transfer(struct vxc_replica *replica, uint64_t id, struct vxc_error *err);
+[[nodiscard]] int vxc_replica_transfer(struct vxc_replica *replica, uint64_t id,
+                                       struct vxc_error *err);
 
 /* Sets the numbers of clients that reach this primary, and that have returned to this follower
  * because they cannot reach the primary. */
@@ -307,14 +311,14 @@ struct vxc_switchover_step {
 };
 /* Takes the next step that moves all votes to `site`. VXC_ENOTPRIMARY, VXC_EBUSY, VXC_ENOTFOUND;
  * VXC_ELIMIT: a member is unreachable, lagging or too distant. */
-int vxc_replica_switchover(struct vxc_replica *replica, const char *site,
-                           struct vxc_proposal *proposal, struct vxc_switchover_step *step,
-                           struct vxc_error *err);
+[[nodiscard]] int vxc_replica_switchover(struct vxc_replica *replica, const char *site,
+                                         struct vxc_proposal *proposal,
+                                         struct vxc_switchover_step *step, struct vxc_error *err);
 
 /* Starts a failover to `site`, which must be this node's, with VXC_FAILOVER_* flags. on_failover
  * follows. VXC_EUNSUPPORTED, VXC_ENOTFOUND, VXC_EINVAL, VXC_ELOCKED, VXC_EEXISTS. */
-int vxc_replica_failover(struct vxc_replica *replica, const char *site, uint32_t flags,
-                         struct vxc_error *err);
+[[nodiscard]] int vxc_replica_failover(struct vxc_replica *replica, const char *site,
+                                       uint32_t flags, struct vxc_error *err);
 
 /* The site of a member. A node without a primary also considers unapplied entries. Borrowed until
  * the next turn or message. */
@@ -400,14 +404,15 @@ void vxc_replica_invariant(const struct vxc_replica *replica);
 
 /* Proposes a checkpoint, at which every node commits to LMDB and compares digests. result->index is
  * its entry. Errors as for vxc_replica_propose(). */
-int vxc_replica_checkpoint(struct vxc_replica *replica, struct vxc_proposal *proposal);
+[[nodiscard]] int vxc_replica_checkpoint(struct vxc_replica *replica,
+                                         struct vxc_proposal *proposal);
 
 /* Requests an LMDB commit of everything applied so far, which includes all acknowledged writes, and
  * returns its index. The commit starts in a later turn, at the end of an entry. */
 uint64_t vxc_replica_request_commit(struct vxc_replica *replica);
 /* The status of a requested commit: 0 (done), VXC_EBUSY (pending) or VXC_ENOSPC (retried until
  * there is space). */
-int vxc_replica_commit_status(const struct vxc_replica *replica, uint64_t index);
+[[nodiscard]] int vxc_replica_commit_status(const struct vxc_replica *replica, uint64_t index);
 
 /* Commits everything applied to LMDB now and waits for it (clean stop, snapshot, tests). */
 void vxc_replica_commit_and_wait(struct vxc_replica *replica);

@@ -113,8 +113,9 @@ static bool starts_with_bootstrap(struct vxc_slice commands)
 }
 
 /* *is_new: the log ends with the entry that starts a new or restored cluster. */
-static int find_last_command(struct vxc_replica *replica, struct vxc_stamped_entry *last,
-                             bool *is_new, struct vxc_error *err)
+[[nodiscard]] static int find_last_command(struct vxc_replica *replica,
+                                           struct vxc_stamped_entry *last, bool *is_new,
+                                           struct vxc_error *err)
 {
     struct vxc_log *log = replica->options.log;
     const struct vxc_entry_id id = last_command(log);

@@ -55,7 +55,8 @@ struct vxc_proposals {
     uint64_t applied_bytes; /* total bytes of applied entries */
 };
 
-int vxc_proposals_init(struct vxc_proposals *proposals); /* can fail with VXC_ENOMEM */
+[[nodiscard]] int
+vxc_proposals_init(struct vxc_proposals *proposals); /* can fail with VXC_ENOMEM */
 void vxc_proposals_deinit(struct vxc_proposals *proposals);
 
 /* Whether this command would exceed the open entry's target size, so that the entry must be closed
@@ -64,8 +65,9 @@ bool vxc_proposals_would_overflow(const struct vxc_proposals *proposals,
                                   const struct vxc_command *command);
 
 /* Nothing is added on error: VXC_EBUSY, VXC_ETOOBIG, VXC_EINVAL or VXC_ENOMEM. */
-int vxc_proposals_add(struct vxc_proposals *proposals, const struct vxc_command *command,
-                      struct vxc_proposal *proposal);
+[[nodiscard]] int vxc_proposals_add(struct vxc_proposals *proposals,
+                                    const struct vxc_command *command,
+                                    struct vxc_proposal *proposal);
 
 bool vxc_proposals_can_submit(const struct vxc_proposals *proposals);
 

@@ -42,7 +42,7 @@ bool vxc_intended_topology_equal(const struct vxc_intended_topology *a,
                                  const struct vxc_intended_topology *b);
 
 /* Appends the `value` of VXC_OP_TOPOLOGY_SET. VXC_ENOMEM. */
-int vxc_intended_topology_encode(const struct vxc_intended_topology *intended,
-                                 struct vxc_buffer *out);
+[[nodiscard]] int vxc_intended_topology_encode(const struct vxc_intended_topology *intended,
+                                               struct vxc_buffer *out);
 
 #endif

@@ -58,7 +58,8 @@ static void row_put(struct vxc_fsm *fsm, const struct cluster_member *member)
 }
 
 /* The address borrows from body. VXC_ECORRUPT. */
-static int row_decode(struct vxc_slice key, struct vxc_slice body, struct cluster_member *member)
+[[nodiscard]] static int row_decode(struct vxc_slice key, struct vxc_slice body,
+                                    struct cluster_member *member)
 {
     struct vxc_reader reader = vxc_reader(body);
     uint8_t flags;
@@ -351,8 +352,8 @@ void vxc_fsm_each_member(struct vxc_fsm *fsm,
     }
 }
 
-static int describe_state_sync_row(struct vxc_slice key, struct vxc_slice body,
-                                   struct vxc_json *json)
+[[nodiscard]] static int describe_state_sync_row(struct vxc_slice key, struct vxc_slice body,
+                                                 struct vxc_json *json)
 {
     if (key.size != KEY_SIZE || body.size != 8 + 8) {
         return VXC_ECORRUPT;

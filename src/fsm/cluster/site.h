@@ -33,8 +33,8 @@ const struct vxc_failover *vxc_fsm_failover_that_removed(const struct vxc_fsm *f
 const struct vxc_failover *vxc_fsm_failover_after_term(const struct vxc_fsm *fsm, uint64_t term);
 
 /* Appends the `value` of VXC_OP_FAILOVER. Apply derives epoch, index, term and first_id. */
-int vxc_failover_encode(const struct vxc_failover *failover, struct vxc_buffer *out);
+[[nodiscard]] int vxc_failover_encode(const struct vxc_failover *failover, struct vxc_buffer *out);
 /* Returns 0 or VXC_ECORRUPT. */
-int vxc_failover_decode(struct vxc_slice bytes, struct vxc_failover *failover);
+[[nodiscard]] int vxc_failover_decode(struct vxc_slice bytes, struct vxc_failover *failover);
 
 #endif

@@ -41,7 +41,7 @@ void vxc_subscriber_set_accepts_deltas(struct vxc_subscriber *subscriber, bool d
 void vxc_subscriber_start(struct vxc_subscriber *subscriber, uint64_t session);
 /* Call right after start, to also queue the session's events after `last_index`. If some are gone,
  * queues none and returns VXC_ERESYNC. */
-int vxc_subscriber_replay(struct vxc_subscriber *subscriber, uint64_t last_index);
+[[nodiscard]] int vxc_subscriber_replay(struct vxc_subscriber *subscriber, uint64_t last_index);
 /* Queues no further events. Those already queued can still be pulled. */
 void vxc_subscriber_stop(struct vxc_subscriber *subscriber);
 

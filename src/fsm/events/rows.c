@@ -71,7 +71,7 @@ static struct vxc_slice slice_if_present(struct vxc_slice part, unsigned present
     return present != 0 ? part : vxc_slice(NULL, 0);
 }
 
-static int event_decode(struct vxc_slice body, struct vxc_event *event)
+[[nodiscard]] static int event_decode(struct vxc_slice body, struct vxc_event *event)
 {
     struct vxc_reader reader = vxc_reader(body);
     uint8_t present;
@@ -260,8 +260,8 @@ bool vxc_events_reclaim(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t *it
 
 /* ---- loading and teardown ---- */
 
-static int load_row(struct vxc_fsm *fsm, struct vxc_event_rows *rows, struct vxc_slice key,
-                    struct vxc_slice body)
+[[nodiscard]] static int load_row(struct vxc_fsm *fsm, struct vxc_event_rows *rows,
+                                  struct vxc_slice key, struct vxc_slice body)
 {
     struct vxc_namespace_events *events;
     struct vxc_event event;

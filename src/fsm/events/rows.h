@@ -27,7 +27,8 @@ struct vxc_event_rows {
     LIST_HEAD(, vxc_namespace_events) dirty; /* namespaces with unflushed changes */
 };
 
-int vxc_event_rows_load(struct vxc_fsm *fsm, struct vxc_event_rows *rows, struct vxc_error *err);
+[[nodiscard]] int vxc_event_rows_load(struct vxc_fsm *fsm, struct vxc_event_rows *rows,
+                                      struct vxc_error *err);
 void vxc_event_rows_deinit(struct vxc_event_rows *rows);
 
 /* Takes its own reference to `record`. */

@@ -161,7 +161,7 @@ static void write_row(struct vxc_fsm *fsm, const struct watch_row *row, struct v
     vxc_buffer_free(&body);
 }
 
-static int row_decode(struct vxc_slice body, struct watch_row *row)
+[[nodiscard]] static int row_decode(struct vxc_slice body, struct watch_row *row)
 {
     struct vxc_reader reader = vxc_reader(body);
     uint8_t kind;
@@ -208,7 +208,7 @@ int64_t vxc_watch_row_usage(struct vxc_fsm *fsm, uint64_t namespace_id, struct v
     return row.namespace_id == namespace_id ? vxc_usage_cost(row.name.size + row.filter.size) : 0;
 }
 
-static int load_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice body)
+[[nodiscard]] static int load_row(struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_slice body)
 {
     struct watch_row row;
 
@@ -281,8 +281,8 @@ void vxc_watches_flush(struct vxc_fsm *fsm)
 
 /* ---- commands ---- */
 
-static int check_session_watch_limit(struct vxc_fsm *fsm, const struct vxc_command *command,
-                                     const char **text)
+[[nodiscard]] static int
+check_session_watch_limit(struct vxc_fsm *fsm, const struct vxc_command *command, const char **text)
 {
     const bool separate =
         fsm->format >= VXC_FORMAT_DELTAS; /* address watches have their own limit */
@@ -299,8 +299,8 @@ static int check_session_watch_limit(struct vxc_fsm *fsm, const struct vxc_comma
                : VXC_ELIMIT;
 }
 
-static int validate_watch_add(struct vxc_fsm *fsm, const struct vxc_command *command,
-                              const char **text)
+[[nodiscard]] static int validate_watch_add(struct vxc_fsm *fsm, const struct vxc_command *command,
+                                            const char **text)
 {
     bool has_key = command->key.data != NULL;
 

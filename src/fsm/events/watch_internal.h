@@ -98,8 +98,9 @@ struct vxc_watch_replay;
 
 /* Returns VXC_ERESYNC if the history lacks some missed events. *replay is NULL if there is nothing
  * to replay. */
-int vxc_watch_replay_create(struct vxc_fsm *fsm, struct vxc_session *session, uint64_t id,
-                            uint64_t last_index, struct vxc_watch_replay **replay);
+[[nodiscard]] int vxc_watch_replay_create(struct vxc_fsm *fsm, struct vxc_session *session,
+                                          uint64_t id, uint64_t last_index,
+                                          struct vxc_watch_replay **replay);
 void vxc_watch_replay_free(struct vxc_watch_replay *replay);
 /* VXC_FEED_EVENT with the next event, borrowed until pop, and its watch (NULL for an event to the
  * session itself); VXC_FEED_AGAIN, VXC_FEED_EMPTY or VXC_FEED_LOST. */

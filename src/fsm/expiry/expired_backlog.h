@@ -10,7 +10,7 @@ struct vxc_expired_totals {
     uint64_t bytes; /* total size of keys and values */
 };
 
-int vxc_expired_backlog_create(struct vxc_fsm *fsm); /* returns 0 or VXC_ENOMEM */
+[[nodiscard]] int vxc_expired_backlog_create(struct vxc_fsm *fsm); /* returns 0 or VXC_ENOMEM */
 void vxc_expired_backlog_free(struct vxc_fsm *fsm);
 
 static inline bool vxc_expired_backlog_is_counted(const struct vxc_fsm *fsm)

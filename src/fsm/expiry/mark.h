@@ -69,7 +69,7 @@ struct vxc_marks {
     uint32_t prefix_counts[VXC_EPHEMERAL_PATTERN_SIZE_MAX + 1];
 };
 
-int vxc_marks_create(struct vxc_fsm *fsm, struct vxc_error *err);
+[[nodiscard]] int vxc_marks_create(struct vxc_fsm *fsm, struct vxc_error *err);
 void vxc_marks_free(struct vxc_fsm *fsm);
 void vxc_marks_flush(struct vxc_fsm *fsm);
 

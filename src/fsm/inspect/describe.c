@@ -27,8 +27,8 @@ static bool is_header_of(enum vxc_database db, const struct vxc_object_header *h
            vxc_object_database((enum vxc_watch_kind)header->kind) == db;
 }
 
-static int describe_header(enum vxc_database db, struct vxc_slice key, struct vxc_slice body,
-                           struct vxc_json *json)
+[[nodiscard]] static int describe_header(enum vxc_database db, struct vxc_slice key,
+                                         struct vxc_slice body, struct vxc_json *json)
 {
     struct vxc_object_header header;
 
@@ -47,7 +47,8 @@ static int describe_header(enum vxc_database db, struct vxc_slice key, struct vx
     return 0;
 }
 
-static int describe_map_entry(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json)
+[[nodiscard]] static int describe_map_entry(struct vxc_slice key, struct vxc_slice body,
+                                            struct vxc_json *json)
 {
     struct vxc_element element;
 
@@ -63,7 +64,8 @@ static int describe_map_entry(struct vxc_slice key, struct vxc_slice body, struc
     return 0;
 }
 
-static int describe_set_member(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json)
+[[nodiscard]] static int describe_set_member(struct vxc_slice key, struct vxc_slice body,
+                                             struct vxc_json *json)
 {
     struct vxc_element element;
 
@@ -75,8 +77,8 @@ static int describe_set_member(struct vxc_slice key, struct vxc_slice body, stru
     return 0;
 }
 
-static int describe_multimap_entry(struct vxc_slice key, struct vxc_slice body,
-                                   struct vxc_json *json)
+[[nodiscard]] static int describe_multimap_entry(struct vxc_slice key, struct vxc_slice body,
+                                                 struct vxc_json *json)
 {
     struct vxc_reader reader = vxc_reader(body);
     uint64_t version = vxc_reader_u64(&reader);
@@ -91,8 +93,10 @@ static int describe_multimap_entry(struct vxc_slice key, struct vxc_slice body,
     return 0;
 }
 
-static int describe_element(enum vxc_database db, struct vxc_slice key, struct vxc_slice body,
-                            const struct vxc_row_resolver *resolver, struct vxc_json *json)
+[[nodiscard]] static int describe_element(enum vxc_database db, struct vxc_slice key,
+                                          struct vxc_slice body,
+                                          const struct vxc_row_resolver *resolver,
+                                          struct vxc_json *json)
 {
     struct vxc_object_header header;
     struct vxc_slice header_body;
@@ -126,7 +130,8 @@ static int describe_element(enum vxc_database db, struct vxc_slice key, struct v
 
 /* ---- other rows ---- */
 
-static int describe_counter(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json)
+[[nodiscard]] static int describe_counter(struct vxc_slice key, struct vxc_slice body,
+                                          struct vxc_json *json)
 {
     struct vxc_element element;
 
@@ -140,7 +145,8 @@ static int describe_counter(struct vxc_slice key, struct vxc_slice body, struct 
     return 0;
 }
 
-static int describe_namespace(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json)
+[[nodiscard]] static int describe_namespace(struct vxc_slice key, struct vxc_slice body,
+                                            struct vxc_json *json)
 {
     struct vxc_element element;
 
@@ -153,7 +159,8 @@ static int describe_namespace(struct vxc_slice key, struct vxc_slice body, struc
     return 0;
 }
 
-static int describe_meta(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json)
+[[nodiscard]] static int describe_meta(struct vxc_slice key, struct vxc_slice body,
+                                       struct vxc_json *json)
 {
     static const char *const words[] = {
         "applied_index", "applied_term", "stamp_ms",    "time_ms",       "next_id",
@@ -184,7 +191,7 @@ static int describe_meta(struct vxc_slice key, struct vxc_slice body, struct vxc
     return 0;
 }
 
-static int describe_deadline(struct vxc_slice key, struct vxc_json *json)
+[[nodiscard]] static int describe_deadline(struct vxc_slice key, struct vxc_json *json)
 {
     struct vxc_deadline deadline;
 
@@ -198,8 +205,10 @@ static int describe_deadline(struct vxc_slice key, struct vxc_json *json)
     return 0;
 }
 
-static int describe_row(enum vxc_database db, struct vxc_slice key, struct vxc_slice body,
-                        const struct vxc_row_resolver *resolver, struct vxc_json *json)
+[[nodiscard]] static int describe_row(enum vxc_database db, struct vxc_slice key,
+                                      struct vxc_slice body,
+                                      const struct vxc_row_resolver *resolver,
+                                      struct vxc_json *json)
 {
     switch (db) {
     case VXC_DB_META:
@@ -315,7 +324,7 @@ static void add_member_set_command(const struct vxc_command *command, struct vxc
     }
 }
 
-static int add_list(struct vxc_json *json, const char *name, struct vxc_slice list)
+[[nodiscard]] static int add_list(struct vxc_json *json, const char *name, struct vxc_slice list)
 {
     struct vxc_slice rest, bytes;
     struct vxc_command nested;

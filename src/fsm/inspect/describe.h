@@ -37,22 +37,31 @@ void vxc_json_member_ids(struct vxc_json *json, const char *name, const uint32_t
 
 /* Each of these adds one row's members to a JSON object that already has "db". Returns 0,
  * VXC_ENOTFOUND (a hidden row) or VXC_ECORRUPT. */
-int vxc_lock_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json);
-int vxc_node_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json);
-int vxc_registration_describe_row(struct vxc_slice key, struct vxc_slice body,
-                                  struct vxc_buffer *rows, struct vxc_json *json);
-int vxc_session_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json);
-int vxc_watch_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json);
-int vxc_event_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json);
-int vxc_cluster_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json);
+[[nodiscard]] int vxc_lock_describe_row(struct vxc_slice key, struct vxc_slice body,
+                                        struct vxc_json *json);
+[[nodiscard]] int vxc_node_describe_row(struct vxc_slice key, struct vxc_slice body,
+                                        struct vxc_json *json);
+[[nodiscard]] int vxc_registration_describe_row(struct vxc_slice key, struct vxc_slice body,
+                                                struct vxc_buffer *rows, struct vxc_json *json);
+[[nodiscard]] int vxc_session_describe_row(struct vxc_slice key, struct vxc_slice body,
+                                           struct vxc_json *json);
+[[nodiscard]] int vxc_watch_describe_row(struct vxc_slice key, struct vxc_slice body,
+                                         struct vxc_json *json);
+[[nodiscard]] int vxc_event_describe_row(struct vxc_slice key, struct vxc_slice body,
+                                         struct vxc_json *json);
+[[nodiscard]] int vxc_cluster_describe_row(struct vxc_slice key, struct vxc_slice body,
+                                           struct vxc_json *json);
 /* Describes a user row, omitting its token hashes. */
-int vxc_user_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json);
-int vxc_limit_describe_row(struct vxc_slice body, struct vxc_json *json);
-int vxc_mark_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json);
-int vxc_site_describe_row(struct vxc_slice key, struct vxc_slice body, struct vxc_json *json);
-int vxc_failover_describe(struct vxc_slice bytes, struct vxc_json *json);
+[[nodiscard]] int vxc_user_describe_row(struct vxc_slice key, struct vxc_slice body,
+                                        struct vxc_json *json);
+[[nodiscard]] int vxc_limit_describe_row(struct vxc_slice body, struct vxc_json *json);
+[[nodiscard]] int vxc_mark_describe_row(struct vxc_slice key, struct vxc_slice body,
+                                        struct vxc_json *json);
+[[nodiscard]] int vxc_site_describe_row(struct vxc_slice key, struct vxc_slice body,
+                                        struct vxc_json *json);
+[[nodiscard]] int vxc_failover_describe(struct vxc_slice bytes, struct vxc_json *json);
 #define VXC_INTENDED_TOPOLOGY_KEY "topology" /* row key in the meta database */
-int vxc_intended_topology_describe(struct vxc_slice bytes, struct vxc_json *json);
+[[nodiscard]] int vxc_intended_topology_describe(struct vxc_slice bytes, struct vxc_json *json);
 
 struct vxc_command;
 /* Describes a USER_SET, omitting its token hashes. */

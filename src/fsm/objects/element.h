@@ -26,8 +26,8 @@ struct vxc_element {
 
 /* The user key starts at `key_offset` in the row key. Slices borrow from key and body.
  * VXC_ECORRUPT. */
-int vxc_element_decode(struct vxc_slice row_key, size_t key_offset, struct vxc_slice body,
-                       struct vxc_element *element);
+[[nodiscard]] int vxc_element_decode(struct vxc_slice row_key, size_t key_offset,
+                                     struct vxc_slice body, struct vxc_element *element);
 
 /* Writes the row, using fsm->row_head. Stores the full user key if `key` is hashed. */
 void vxc_element_put(struct vxc_fsm *fsm, enum vxc_database db, const struct vxc_row_key *key,

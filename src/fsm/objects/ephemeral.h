@@ -12,7 +12,7 @@ static inline bool vxc_ephemeral_is_prefix(struct vxc_slice pattern)
 }
 
 /* Validates a pattern list. Returns 0, or an error code with a static message in *text. */
-int vxc_ephemeral_check_patterns(struct vxc_slice patterns, const char **text);
+[[nodiscard]] int vxc_ephemeral_check_patterns(struct vxc_slice patterns, const char **text);
 
 /* Destroys the objects that match the validated patterns, with events. It runs as a task, so it
  * must be the command's last action. *result, which must have no slices, is preserved, and its

@@ -297,7 +297,8 @@ static struct vxc_waiter_ref waiter_ref_of(const struct vxc_command *command)
     return (struct vxc_waiter_ref){command->session, is_legacy(command) ? 0 : ticket_of(command)};
 }
 
-static int check_acquire(struct vxc_fsm *fsm, const struct vxc_command *command, const char **text)
+[[nodiscard]] static int check_acquire(struct vxc_fsm *fsm, const struct vxc_command *command,
+                                       const char **text)
 {
     if (!vxc_session_is_live(fsm, command->session)) {
         *text = VXC_TEXT_SESSION;
@@ -363,8 +364,8 @@ bool vxc_lock_rebuild_reply(struct vxc_fsm *fsm, const struct vxc_command *comma
     return true;
 }
 
-static int check_limits(struct vxc_fsm *fsm, uint64_t session, const struct vxc_lock *lock,
-                        const char **text)
+[[nodiscard]] static int check_limits(struct vxc_fsm *fsm, uint64_t session,
+                                      const struct vxc_lock *lock, const char **text)
 {
     uint64_t count = vxc_session_owned_count(fsm, session, VXC_OWNED_LOCK) +
                      vxc_session_owned_count(fsm, session, VXC_OWNED_WAIT);

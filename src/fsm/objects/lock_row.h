@@ -60,11 +60,12 @@ struct vxc_waiter {
 /* ---- rows ---- */
 
 /* Decodes all fields except the key; the name borrows from the body. VXC_ECORRUPT. */
-int vxc_lock_decode(struct vxc_slice body, struct vxc_lock *lock);
+[[nodiscard]] int vxc_lock_decode(struct vxc_slice body, struct vxc_lock *lock);
 void vxc_lock_put(struct vxc_fsm *fsm, const struct vxc_lock *lock);
 
 void vxc_waiter_key(struct vxc_row_key *key, uint64_t lock_id, struct vxc_waiter_ref ref);
-int vxc_waiter_decode(struct vxc_slice key, struct vxc_slice body, struct vxc_waiter *waiter);
+[[nodiscard]] int vxc_waiter_decode(struct vxc_slice key, struct vxc_slice body,
+                                    struct vxc_waiter *waiter);
 void vxc_waiter_put(struct vxc_fsm *fsm, const struct vxc_waiter *waiter);
 void vxc_waiter_del(struct vxc_fsm *fsm, const struct vxc_waiter *waiter);
 

@@ -101,7 +101,7 @@ static void entry_row_key(const struct vxc_row_key *key_row, struct vxc_slice va
     row->size = (uint16_t)(row->size + value.size);
 }
 
-static int entry_decode(struct vxc_slice body, struct entry *entry)
+[[nodiscard]] static int entry_decode(struct vxc_slice body, struct entry *entry)
 {
     struct vxc_reader reader = vxc_reader(body);
 

@@ -283,8 +283,9 @@ static bool read_header(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t 
 /* ---- lookup, creation and destruction ---- */
 
 /* Loads an object that is not cached. */
-static int find_stored(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t namespace_id,
-                       struct vxc_slice name, struct vxc_object **object)
+[[nodiscard]] static int find_stored(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
+                                     uint64_t namespace_id, struct vxc_slice name,
+                                     struct vxc_object **object)
 {
     struct vxc_object_header header;
     struct vxc_row_key key;
@@ -312,9 +313,9 @@ static int find_stored(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t n
 }
 
 /* Like vxc_object_find(), but ignores marks. */
-static inline int find_ignoring_marks(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
-                                      uint64_t namespace_id, struct vxc_slice name,
-                                      struct vxc_object **object)
+[[nodiscard]] static inline int find_ignoring_marks(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
+                                                    uint64_t namespace_id, struct vxc_slice name,
+                                                    struct vxc_object **object)
 {
     struct vxc_object *found = cache_find(fsm->objects, kind, namespace_id, name);
 

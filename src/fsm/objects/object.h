@@ -57,7 +57,7 @@ struct vxc_object {
     bool used; /* accessed since the eviction hand passed */
 };
 
-int vxc_objects_create(struct vxc_fsm *fsm);
+[[nodiscard]] int vxc_objects_create(struct vxc_fsm *fsm);
 void vxc_objects_free(struct vxc_fsm *fsm);
 /* Writes changed headers as rows. */
 void vxc_objects_flush(struct vxc_fsm *fsm);
@@ -66,8 +66,9 @@ enum vxc_database vxc_object_database(enum vxc_watch_kind kind);
 
 /* Sets *object, to NULL if it is missing or marked. Returns 0, or VXC_ECONFLICT if another name has
  * the same first 440 bytes and 128-bit hash. */
-int vxc_object_find(struct vxc_fsm *fsm, enum vxc_watch_kind kind, uint64_t namespace_id,
-                    struct vxc_slice name, struct vxc_object **object);
+[[nodiscard]] int vxc_object_find(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
+                                  uint64_t namespace_id, struct vxc_slice name,
+                                  struct vxc_object **object);
 /* Searches only the cache, ignoring marks. NULL if not cached. */
 const struct vxc_object *vxc_object_find_cached(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
                                                 uint64_t namespace_id, struct vxc_slice name);
@@ -153,7 +154,7 @@ static inline void vxc_object_row_key(const struct vxc_object *object, struct vx
 }
 
 /* The name borrows from `body`. Returns 0 or VXC_ECORRUPT. */
-int vxc_object_header_decode(struct vxc_slice body, struct vxc_object_header *header);
+[[nodiscard]] int vxc_object_header_decode(struct vxc_slice body, struct vxc_object_header *header);
 
 /* ---- shared by maps, sets and multimaps ---- */
 

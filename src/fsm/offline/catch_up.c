@@ -19,14 +19,14 @@ struct log_catch_up {
     struct vxc_buffer configuration; /* the last Raft configuration seen */
 };
 
-static int commit(struct log_catch_up *w, struct vxc_error *err)
+[[nodiscard]] static int commit(struct log_catch_up *w, struct vxc_error *err)
 {
     vxc_fsm_flush(w->fsm, &w->meta);
     return vxc_fsm_sync_commit(w->store, w->table, &w->meta, err);
 }
 
-static int save_configuration(struct log_catch_up *w, const struct vxc_log_entry *entry,
-                              struct vxc_error *err)
+[[nodiscard]] static int
+save_configuration(struct log_catch_up *w, const struct vxc_log_entry *entry, struct vxc_error *err)
 {
     vxc_buffer_clear(&w->configuration);
     if (vxc_buffer_append(&w->configuration, entry->payload.data, entry->payload.size) != 0) {
@@ -48,8 +48,8 @@ static void commit_at_position(void *data, uint32_t done)
 }
 
 /* `skip` commands of the entry are already in the state (`--apply each`). */
-static int apply(struct log_catch_up *w, const struct vxc_log_entry *entry, uint32_t skip,
-                 struct vxc_error *err)
+[[nodiscard]] static int apply(struct log_catch_up *w, const struct vxc_log_entry *entry,
+                               uint32_t skip, struct vxc_error *err)
 {
     int rv = 0;
 
@@ -76,7 +76,7 @@ static bool is_past_time_limit(const struct log_catch_up *w, const struct vxc_lo
            head.stamp_ms > w->options->time_ms;
 }
 
-static int replay(struct log_catch_up *w, struct vxc_error *err)
+[[nodiscard]] static int replay(struct log_catch_up *w, struct vxc_error *err)
 {
     const struct vxc_fsm_catch_up_options *o = w->options;
     const uint64_t last = vxc_min_u64(vxc_log_last_index(w->log), o->index + (o->position != 0));

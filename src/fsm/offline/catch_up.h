@@ -36,8 +36,8 @@ struct vxc_fsm_catch_up_report {
  * the report. NULL options apply the whole log. VXC_ECORRUPT: corruption, or the log starts after
  * the state; VXC_EVERSION: an entry of a newer release; VXC_ECANCELED, VXC_ENOSPC, VXC_ENOMEM, and
  * the errors of vxc_log_get(). */
-int vxc_fsm_catch_up(struct vxc_store *store, struct vxc_log *log,
-                     const struct vxc_fsm_catch_up_options *options,
-                     struct vxc_fsm_catch_up_report *report, struct vxc_error *err);
+[[nodiscard]] int vxc_fsm_catch_up(struct vxc_store *store, struct vxc_log *log,
+                                   const struct vxc_fsm_catch_up_options *options,
+                                   struct vxc_fsm_catch_up_report *report, struct vxc_error *err);
 
 #endif

@@ -9,8 +9,8 @@
 #include <string.h>
 
 /* Leaves *head as it is unless the log has a command entry at this index. */
-static int read_head(struct vxc_log *log, uint64_t index, struct vxc_entry_head *head,
-                     struct vxc_error *err)
+[[nodiscard]] static int read_head(struct vxc_log *log, uint64_t index, struct vxc_entry_head *head,
+                                   struct vxc_error *err)
 {
     struct vxc_log_entry entry;
     struct vxc_slice rest;
@@ -26,7 +26,7 @@ static int read_head(struct vxc_log *log, uint64_t index, struct vxc_entry_head 
     return rv;
 }
 
-static int fail_diverged(uint64_t index, struct vxc_error *err)
+[[nodiscard]] static int fail_diverged(uint64_t index, struct vxc_error *err)
 {
     return vxc_error_set(err, VXC_EFOREIGN,
                          "the backup and the Raft log have different histories at entry %" PRIu64
@@ -36,7 +36,8 @@ static int fail_diverged(uint64_t index, struct vxc_error *err)
 
 /* Two restores of one snapshot can have the same cluster id and terms, so the stamp is compared
  * too. A backup does not record the term of a partly applied entry. */
-static int check_log_continues_backup(const struct vxc_replay *r, struct vxc_error *err)
+[[nodiscard]] static int check_log_continues_backup(const struct vxc_replay *r,
+                                                    struct vxc_error *err)
 {
     const struct vxc_fsm_catch_up_report *backup = &r->backup;
     const uint64_t last = backup->index + (backup->position != 0);
@@ -52,8 +53,8 @@ static int check_log_continues_backup(const struct vxc_replay *r, struct vxc_err
     return rv;
 }
 
-static int check_log_covers_backup(const struct vxc_replay *r, uint64_t committed,
-                                   struct vxc_error *err)
+[[nodiscard]] static int check_log_covers_backup(const struct vxc_replay *r, uint64_t committed,
+                                                 struct vxc_error *err)
 {
     const uint64_t first = vxc_log_first_index(r->log);
 
@@ -79,8 +80,8 @@ static int check_log_covers_backup(const struct vxc_replay *r, uint64_t committe
     return 0;
 }
 
-static int find_replayable_time_range(struct vxc_replay *r, uint64_t committed,
-                                      struct vxc_error *err)
+[[nodiscard]] static int find_replayable_time_range(struct vxc_replay *r, uint64_t committed,
+                                                    struct vxc_error *err)
 {
     struct vxc_entry_head head = {.stamp_ms = r->backup.time_ms};
     uint64_t first = r->backup.index + 1;
@@ -116,9 +117,9 @@ int vxc_replay_prepare(struct vxc_replay *r, struct vxc_error *err)
     return rv;
 }
 
-static int check_recovery_target(const struct vxc_replay *r,
-                                 const struct vxc_fsm_catch_up_options *until,
-                                 struct vxc_error *err)
+[[nodiscard]] static int check_recovery_target(const struct vxc_replay *r,
+                                               const struct vxc_fsm_catch_up_options *until,
+                                               struct vxc_error *err)
 {
     struct vxc_entry_head head = {0};
     int rv;

@@ -28,12 +28,13 @@ struct vxc_replay {
 
 /* Checks that the log continues the backup. VXC_EFOREIGN: it belongs to another cluster or another
  * history; VXC_ECORRUPT: entries are missing; VXC_EINVAL: the backup is more recent. */
-int vxc_replay_prepare(struct vxc_replay *replay, struct vxc_error *err);
+[[nodiscard]] int vxc_replay_prepare(struct vxc_replay *replay, struct vxc_error *err);
 
 /* Replays up to `until`, where index UINT64_MAX means the last committed entry. VXC_EINVAL: the
  * limit is before the backup or after that entry; VXC_EFOREIGN: the result contradicts the member's
  * state. The other errors are those of vxc_fsm_catch_up(). */
-int vxc_replay_run(const struct vxc_replay *replay, struct vxc_fsm_catch_up_options until,
-                   struct vxc_fsm_catch_up_report *report, struct vxc_error *err);
+[[nodiscard]] int vxc_replay_run(const struct vxc_replay *replay,
+                                 struct vxc_fsm_catch_up_options until,
+                                 struct vxc_fsm_catch_up_report *report, struct vxc_error *err);
 
 #endif

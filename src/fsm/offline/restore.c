@@ -24,7 +24,7 @@ struct restore {
     size_t session_capacity;
 };
 
-static int commit_if_needed(struct restore *r, struct vxc_error *err)
+[[nodiscard]] static int commit_if_needed(struct restore *r, struct vxc_error *err)
 {
     struct vxc_store_meta meta = *vxc_store_meta(r->store);
 
@@ -58,7 +58,7 @@ static void collect_session(void *data, const struct vxc_session_view *view)
 }
 
 /* Returns the first error that the table or a module has reported, or 0. */
-static int check_corruption(struct restore *r, struct vxc_error *err)
+[[nodiscard]] static int check_corruption(struct restore *r, struct vxc_error *err)
 {
     int rv = vxc_table_error(r->table, err);
 
@@ -68,8 +68,9 @@ static int check_corruption(struct restore *r, struct vxc_error *err)
 }
 
 /* Releases `kind` in all sessions, so that later removals grant no locks and notify no watches. */
-static int release_items_of_all_sessions(struct restore *r, enum vxc_owned_item_kind kind,
-                                         struct vxc_error *err)
+[[nodiscard]] static int release_items_of_all_sessions(struct restore *r,
+                                                       enum vxc_owned_item_kind kind,
+                                                       struct vxc_error *err)
 {
     int rv = 0;
 
@@ -89,7 +90,7 @@ static bool is_session_mark(const struct vxc_mark *mark)
 
 /* The new cluster must not inherit locks, nodes or events, even for a moment, so their marks are
  * finished now. A step may append another mark. */
-static int reclaim_sessions(struct restore *r, struct vxc_error *err)
+[[nodiscard]] static int reclaim_sessions(struct restore *r, struct vxc_error *err)
 {
     struct vxc_mark *kept = NULL;
     struct vxc_mark *mark = r->fsm->marks->by_key;
@@ -109,7 +110,7 @@ static int reclaim_sessions(struct restore *r, struct vxc_error *err)
     return rv;
 }
 
-static int end_sessions(struct restore *r, struct vxc_error *err)
+[[nodiscard]] static int end_sessions(struct restore *r, struct vxc_error *err)
 {
     int rv;
 
@@ -191,7 +192,7 @@ static void init_new_cluster(struct restore *r)
     r->report->has_users = vxc_fsm_has_users(fsm);
 }
 
-static int rewrite_state(struct restore *r, struct vxc_error *err)
+[[nodiscard]] static int rewrite_state(struct restore *r, struct vxc_error *err)
 {
     struct vxc_fsm *fsm = r->fsm;
     struct vxc_store_meta meta = *vxc_store_meta(r->store);

@@ -49,7 +49,8 @@ struct vxc_fsm_restore_report {
 
 /* Rewrites and commits the state. The store must be synchronous and exclusively owned.
  * VXC_ECORRUPT, VXC_EVERSION, VXC_ENOSPC (leaves the state unusable). */
-int vxc_fsm_restore(struct vxc_store *store, const struct vxc_fsm_restore_options *options,
-                    struct vxc_fsm_restore_report *report, struct vxc_error *err);
+[[nodiscard]] int vxc_fsm_restore(struct vxc_store *store,
+                                  const struct vxc_fsm_restore_options *options,
+                                  struct vxc_fsm_restore_report *report, struct vxc_error *err);
 
 #endif

@@ -9,8 +9,8 @@
 #include "storage/state/table/table.h"
 
 /* Commits all dirty rows with `meta`. VXC_ENOSPC leaves the state unusable. */
-int vxc_fsm_sync_commit(struct vxc_store *store, struct vxc_table *table,
-                        const struct vxc_store_meta *meta, struct vxc_error *err);
+[[nodiscard]] int vxc_fsm_sync_commit(struct vxc_store *store, struct vxc_table *table,
+                                      const struct vxc_store_meta *meta, struct vxc_error *err);
 
 /* Whether the dirty rows use enough memory to need a commit. */
 bool vxc_fsm_needs_commit(const struct vxc_table *table);

@@ -7,7 +7,7 @@
 /* ---- an address ---- */
 
 /* Points `name` and `items` into `body`. May return VXC_ECORRUPT. */
-int vxc_format1_decode(struct vxc_slice body, struct vxc_address *address);
+[[nodiscard]] int vxc_format1_decode(struct vxc_slice body, struct vxc_address *address);
 /* Load an address by name or by address->key. A missing row means no registrations. */
 void vxc_address_load(struct vxc_fsm *fsm, uint64_t namespace_id, struct vxc_slice name,
                       struct vxc_address *address);
@@ -30,8 +30,9 @@ void vxc_address_update_owner(struct vxc_fsm *fsm, const struct vxc_address *add
 void vxc_format1_apply(struct vxc_fsm *fsm, const struct vxc_command *command,
                        struct vxc_result *result);
 /* On failure, sets *text. Sets *changed if readers would see a change. */
-int vxc_format1_resync(struct vxc_fsm *fsm, const struct vxc_wanted_registrations *wanted,
-                       bool *changed, const char **text);
+[[nodiscard]] int vxc_format1_resync(struct vxc_fsm *fsm,
+                                     const struct vxc_wanted_registrations *wanted, bool *changed,
+                                     const char **text);
 void vxc_format1_remove_session_from_address(struct vxc_fsm *fsm, uint64_t session,
                                              struct vxc_slice key);
 void vxc_format1_list(struct vxc_fsm *fsm, const struct vxc_command *query,

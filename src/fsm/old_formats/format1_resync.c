@@ -74,8 +74,9 @@ static bool merge_wanted_registrations(struct vxc_address *address,
 }
 
 /* Checks every address for collisions and size before anything is written. */
-static int check_wanted_addresses(struct vxc_fsm *fsm,
-                                  const struct vxc_wanted_registrations *wanted, const char **text)
+[[nodiscard]] static int check_wanted_addresses(struct vxc_fsm *fsm,
+                                                const struct vxc_wanted_registrations *wanted,
+                                                const char **text)
 {
     int rv = 0;
 

@@ -76,9 +76,10 @@ struct vxc_slice vxc_address_encode(const struct vxc_address *address, struct vx
 
 /* Adds the next row of a scan to `rows`, which is empty before a header. Returns 0 once the address
  * is complete, VXC_ENOTFOUND while rows are missing, VXC_ECORRUPT or VXC_ENOMEM. */
-int vxc_address_collect_row(struct vxc_buffer *rows, struct vxc_slice key, struct vxc_slice body);
+[[nodiscard]] int vxc_address_collect_row(struct vxc_buffer *rows, struct vxc_slice key,
+                                          struct vxc_slice body);
 /* Points `name` and `items` into the collected `rows`. May return VXC_ECORRUPT. */
-int vxc_address_decode(struct vxc_slice rows, struct vxc_address *address);
+[[nodiscard]] int vxc_address_decode(struct vxc_slice rows, struct vxc_address *address);
 /* Reads the next address of a scan: its key and name into `address`, which is zeroed or was read
  * before, and the encoded list of its unmarked registrations into `list`. False, with an empty
  * list, at the end or on corruption (vxc_fsm_report_corruption). */

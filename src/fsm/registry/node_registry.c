@@ -71,7 +71,7 @@ static void row_key(struct vxc_row_key *key, uint64_t namespace_id, struct vxc_s
     vxc_row_key_append_user_key(key, node_id);
 }
 
-static int row_decode(struct vxc_slice body, struct node_row *row)
+[[nodiscard]] static int row_decode(struct vxc_slice body, struct node_row *row)
 {
     struct vxc_reader reader = vxc_reader(body);
     uint8_t flags;
@@ -186,7 +186,7 @@ static void epoch_put(struct vxc_fsm *fsm, const struct vxc_node_list *list)
                   vxc_slice(body, list->after_expiry ? 9 : 8), vxc_slice(NULL, 0));
 }
 
-static int epoch_decode(struct vxc_slice body, uint64_t *epoch, bool *after_expiry)
+[[nodiscard]] static int epoch_decode(struct vxc_slice body, uint64_t *epoch, bool *after_expiry)
 {
     *after_expiry = body.size == 9 && body.data[8] == 1;
     if (body.size != 8 && !*after_expiry) {
@@ -198,7 +198,8 @@ static int epoch_decode(struct vxc_slice body, uint64_t *epoch, bool *after_expi
 
 /* ---- creation and teardown ---- */
 
-static int load_row(struct vxc_node_registry *registry, struct vxc_slice key, struct vxc_slice body)
+[[nodiscard]] static int load_row(struct vxc_node_registry *registry, struct vxc_slice key,
+                                  struct vxc_slice body)
 {
     struct node_row row;
     struct vxc_node_list *list;
@@ -332,8 +333,8 @@ void vxc_node_registry_remove_owned(struct vxc_fsm *fsm, uint64_t id, struct vxc
 
 /* ---- join ---- */
 
-static int check_join(struct vxc_fsm *fsm, const struct vxc_command *command,
-                      const struct vxc_session *session, const char **text)
+[[nodiscard]] static int check_join(struct vxc_fsm *fsm, const struct vxc_command *command,
+                                    const struct vxc_session *session, const char **text)
 {
     const struct vxc_node_list *list = vxc_node_list_find(fsm->nodes, command->namespace_id);
     size_t view_size = list == NULL ? 4 : list->view_size;

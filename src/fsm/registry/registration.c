@@ -76,7 +76,8 @@ size_t vxc_registration_list_size(struct vxc_fsm *fsm, uint64_t namespace_id, si
 /* ---- commands ---- */
 
 /* Adds or removes a registration at the address being edited. */
-static int add_or_remove(struct vxc_fsm *fsm, const struct vxc_command *command, const char **text)
+[[nodiscard]] static int add_or_remove(struct vxc_fsm *fsm, const struct vxc_command *command,
+                                       const char **text)
 {
     const struct vxc_address_registration item = {.session = command->session,
                                                   .seq = (uint64_t)command->a,

@@ -18,13 +18,13 @@ struct vxc_wanted_registrations {
 };
 
 /* Each check returns 0, or an error code with a message in *text. */
-int vxc_registration_check_names(struct vxc_slice address, struct vxc_slice node_id,
-                                 const char **text);
-int vxc_registration_check_collision(bool hash_collision, const char **text);
+[[nodiscard]] int vxc_registration_check_names(struct vxc_slice address, struct vxc_slice node_id,
+                                               const char **text);
+[[nodiscard]] int vxc_registration_check_collision(bool hash_collision, const char **text);
 /* Checks that the session may add `more` registrations, and that an address's list may have `size`
  * bytes. */
-int vxc_registration_check_limits(struct vxc_fsm *fsm, uint64_t session, uint64_t more, size_t size,
-                                  const char **text);
+[[nodiscard]] int vxc_registration_check_limits(struct vxc_fsm *fsm, uint64_t session,
+                                                uint64_t more, size_t size, const char **text);
 
 /* registration_resync.c */
 void vxc_registration_resync(struct vxc_fsm *fsm, const struct vxc_command *command,

@@ -87,6 +87,6 @@ void vxc_session_owned_key(struct vxc_row_key *row, uint64_t session, enum vxc_o
 void vxc_session_set_lease_dirty(struct vxc_fsm *fsm, struct vxc_session *session);
 void vxc_session_set_replies_dirty(struct vxc_fsm *fsm, struct vxc_session *session);
 /* Loads fsm->sessions from the rows. May return VXC_ECORRUPT. */
-int vxc_session_rows_load(struct vxc_fsm *fsm, struct vxc_error *err);
+[[nodiscard]] int vxc_session_rows_load(struct vxc_fsm *fsm, struct vxc_error *err);
 
 #endif

@@ -122,7 +122,8 @@ static void check_sessions(const struct vxc_fsm *fsm)
 
 /* ---- locks and waiters: each peek returns 0, VXC_ENOTFOUND, or VXC_EUNKNOWN ---- */
 
-static int peek_lock(const struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_lock *lock)
+[[nodiscard]] static int peek_lock(const struct vxc_fsm *fsm, struct vxc_slice key,
+                                   struct vxc_lock *lock)
 {
     struct vxc_slice body;
     const int rv = vxc_table_peek(fsm->table, VXC_DB_LOCKS, key, &body);
@@ -130,7 +131,8 @@ static int peek_lock(const struct vxc_fsm *fsm, struct vxc_slice key, struct vxc
     return rv == 0 && vxc_lock_decode(body, lock) != 0 ? VXC_EUNKNOWN : rv;
 }
 
-static int peek_waiter(const struct vxc_fsm *fsm, struct vxc_slice key, struct vxc_waiter *waiter)
+[[nodiscard]] static int peek_waiter(const struct vxc_fsm *fsm, struct vxc_slice key,
+                                     struct vxc_waiter *waiter)
 {
     struct vxc_slice body;
     const int rv = vxc_table_peek(fsm->table, VXC_DB_LOCKS, key, &body);

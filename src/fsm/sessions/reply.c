@@ -291,7 +291,8 @@ void vxc_reply_window_encode(struct vxc_reply_window *window, struct vxc_buffer 
     }
 }
 
-static int decode_items(struct vxc_reader *reader, uint32_t count, struct vxc_reply_window *window)
+[[nodiscard]] static int decode_items(struct vxc_reader *reader, uint32_t count,
+                                      struct vxc_reply_window *window)
 {
     for (uint32_t i = 0; i < count; i++) {
         uint64_t sequence = vxc_reader_u64(reader);

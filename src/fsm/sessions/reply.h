@@ -63,13 +63,13 @@ void vxc_reply_window_deinit(struct vxc_reply_window *window);
 /* Call before executing a command; also drops results up to `floor`. Returns 0: execute it; 1:
  * *result is cached, and borrowed until the window changes; VXC_ESEQUENCE: at or below the floor,
  * or cached for another `op`; VXC_EBUSY: the window is full. */
-int vxc_reply_window_admit(struct vxc_reply_window *window, uint64_t sequence, uint64_t floor,
-                           uint16_t op, struct vxc_result *result);
+[[nodiscard]] int vxc_reply_window_admit(struct vxc_reply_window *window, uint64_t sequence,
+                                         uint64_t floor, uint16_t op, struct vxc_result *result);
 
 /* Final decision on an ordered command, given the result of vxc_reply_window_admit(). VXC_EBUSY:
  * this or an earlier command must be retried. VXC_ECONFLICT: a later one was executed. */
-int vxc_reply_window_enforce_order(struct vxc_reply_window *window, uint64_t sequence,
-                                   int admitted);
+[[nodiscard]] int vxc_reply_window_enforce_order(struct vxc_reply_window *window, uint64_t sequence,
+                                                 int admitted);
 
 bool vxc_reply_window_has(struct vxc_reply_window *window, uint64_t sequence);
 
@@ -88,6 +88,6 @@ bool vxc_reply_window_is_unused(const struct vxc_reply_window *window);
  * result, u32 length + vxc_result_encode()), then u8 1 if awaits_restart is set. Encoding also
  * frees the slots of an earlier burst. */
 void vxc_reply_window_encode(struct vxc_reply_window *window, struct vxc_buffer *out);
-int vxc_reply_window_decode(struct vxc_slice body, struct vxc_reply_window *window);
+[[nodiscard]] int vxc_reply_window_decode(struct vxc_slice body, struct vxc_reply_window *window);
 
 #endif

@@ -90,8 +90,8 @@ static void lease_encode(const struct vxc_session *session, struct vxc_buffer *o
 }
 
 /* The slices of *session borrow from `body`; *legacy_id is the node id of a legacy client. */
-static int lease_decode(struct vxc_slice body, struct vxc_session *session,
-                        struct vxc_slice *legacy_id)
+[[nodiscard]] static int lease_decode(struct vxc_slice body, struct vxc_session *session,
+                                      struct vxc_slice *legacy_id)
 {
     struct vxc_reader reader = vxc_reader(body);
     struct vxc_slice secret;
@@ -198,9 +198,9 @@ static int load_replies(struct vxc_fsm *fsm, uint64_t id, struct vxc_slice body)
 }
 
 /* Reads all rows of one kind through `load`. */
-static int load_rows(struct vxc_fsm *fsm, uint8_t kind,
-                     int (*load)(struct vxc_fsm *, uint64_t, struct vxc_slice),
-                     struct vxc_error *err)
+[[nodiscard]] static int load_rows(struct vxc_fsm *fsm, uint8_t kind,
+                                   int (*load)(struct vxc_fsm *, uint64_t, struct vxc_slice),
+                                   struct vxc_error *err)
 {
     struct vxc_slice prefix = vxc_slice(&kind, 1);
     struct vxc_table_scan *scan =
@@ -230,7 +230,7 @@ int vxc_session_rows_load(struct vxc_fsm *fsm, struct vxc_error *err)
 
 /* ---- dumps ---- */
 
-static int describe_lease(struct vxc_slice body, struct vxc_json *json)
+[[nodiscard]] static int describe_lease(struct vxc_slice body, struct vxc_json *json)
 {
     struct vxc_session session = {0};
     struct vxc_slice legacy_id;
@@ -265,7 +265,7 @@ static int describe_lease(struct vxc_slice body, struct vxc_json *json)
     return json->code;
 }
 
-static int describe_replies(struct vxc_slice body, struct vxc_json *json)
+[[nodiscard]] static int describe_replies(struct vxc_slice body, struct vxc_json *json)
 {
     struct vxc_reply_window window = {0};
     int rv = vxc_reply_window_decode(body, &window);

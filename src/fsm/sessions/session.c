@@ -327,8 +327,8 @@ void vxc_session_set_last_event_index(struct vxc_fsm *fsm, struct vxc_session *s
 
 /* ---- commands ---- */
 
-static int check_open(struct vxc_fsm *fsm, const struct vxc_command *command, bool legacy,
-                      const char **text)
+[[nodiscard]] static int check_open(struct vxc_fsm *fsm, const struct vxc_command *command,
+                                    bool legacy, const char **text)
 {
     struct vxc_limit_view limit;
 

@@ -30,7 +30,7 @@ static inline int64_t vxc_usage_cost(uint64_t size)
 /* ---- limit.c ---- */
 
 /* call before vxc_sessions_create() */
-int vxc_limits_create(struct vxc_fsm *fsm, struct vxc_error *err);
+[[nodiscard]] int vxc_limits_create(struct vxc_fsm *fsm, struct vxc_error *err);
 void vxc_limits_free(struct vxc_fsm *fsm);
 void vxc_limits_flush(struct vxc_fsm *fsm); /* writes changed usage back */
 void vxc_limit_apply(struct vxc_fsm *fsm, const struct vxc_command *command,

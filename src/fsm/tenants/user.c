@@ -376,8 +376,8 @@ static const char *read_and_validate_lists(const struct vxc_command *command,
     return NULL;
 }
 
-static int check_lists(const struct vxc_fsm *fsm, const struct vxc_command *command,
-                       struct vxc_user_lists *lists, struct vxc_result *result)
+[[nodiscard]] static int check_lists(const struct vxc_fsm *fsm, const struct vxc_command *command,
+                                     struct vxc_user_lists *lists, struct vxc_result *result)
 {
     const char *text = read_and_validate_lists(command, lists);
 

@@ -61,15 +61,16 @@ bool vxc_user_name_denotes_revocation(
     struct vxc_slice name); /* starts with VXC_USER_REVOKED_PREFIX */
 bool vxc_grant_covers_all_namespaces(const struct vxc_grant *grant);
 
-int vxc_grant_encode(const struct vxc_grant *grant, struct vxc_buffer *out);
+[[nodiscard]] int vxc_grant_encode(const struct vxc_grant *grant, struct vxc_buffer *out);
 /* Slices borrow from `item`. VXC_EINVAL if it is malformed. */
-int vxc_grant_decode(struct vxc_slice item, struct vxc_grant *grant);
+[[nodiscard]] int vxc_grant_decode(struct vxc_slice item, struct vxc_grant *grant);
 
 /* Appends the `value` of a USER_SET. */
-int vxc_user_lists_encode(const struct vxc_user_lists *lists, struct vxc_buffer *out);
+[[nodiscard]] int vxc_user_lists_encode(const struct vxc_user_lists *lists, struct vxc_buffer *out);
 
 /* Returns 0 or VXC_ENOTFOUND. */
-int vxc_fsm_user(struct vxc_fsm *fsm, struct vxc_slice name, struct vxc_user_view *view);
+[[nodiscard]] int vxc_fsm_user(struct vxc_fsm *fsm, struct vxc_slice name,
+                               struct vxc_user_view *view);
 struct vxc_certificate_owner {
     struct vxc_slice user; /* size 0 = none; borrowed until the next apply */
     bool is_retired;       /* that user was removed, or dropped the name */
@@ -80,7 +81,8 @@ struct vxc_certificate_owner vxc_fsm_certificate_owner(struct vxc_fsm *fsm,
 bool vxc_fsm_has_users(const struct vxc_fsm *fsm);
 struct vxc_store;
 /* Checks whether a stored state has users, even if its format is newer than this release. */
-int vxc_store_has_users(struct vxc_store *store, bool *has_users, struct vxc_error *err);
+[[nodiscard]] int vxc_store_has_users(struct vxc_store *store, bool *has_users,
+                                      struct vxc_error *err);
 /* Counts the user changes that this process has applied. */
 uint64_t vxc_fsm_user_change_count(const struct vxc_fsm *fsm);
 

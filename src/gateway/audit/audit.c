@@ -60,7 +60,7 @@ static void free_record(struct vxc_pending_request *r)
     r->audit = NULL;
 }
 
-static int begin_record(struct vxc_pending_request *r)
+[[nodiscard]] static int begin_record(struct vxc_pending_request *r)
 {
     const struct vxc_caller *caller = r->caller;
     struct vxc_audit_record *record = vxc_calloc(1, sizeof *record);
@@ -86,8 +86,8 @@ static void set_namespace(struct vxc_pending_request *r, uint64_t id)
     vxc_audit_format_namespace(r->caller->gateway, id, r->audit->namespace_text);
 }
 
-static int add_line(struct vxc_audit_record *record, enum line_condition branch, const char *what,
-                    const char *name, const char *details)
+[[nodiscard]] static int add_line(struct vxc_audit_record *record, enum line_condition branch,
+                                  const char *what, const char *name, const char *details)
 {
     const size_t name_size = strlen(name) + 1;
     const size_t details_size = strlen(details) + 1;
@@ -309,9 +309,10 @@ void vxc_audit_set_member(struct vxc_pending_request *r, uint64_t id)
 
 /* ---- clears and destroys ---- */
 
-static int add_line_if_clear_or_destroy(struct vxc_pending_request *r, uint64_t namespace_id,
-                                        const struct vxc_command *command,
-                                        enum line_condition branch)
+[[nodiscard]] static int add_line_if_clear_or_destroy(struct vxc_pending_request *r,
+                                                      uint64_t namespace_id,
+                                                      const struct vxc_command *command,
+                                                      enum line_condition branch)
 {
     const struct vxc_op_info *op = vxc_op_info(command->op);
 
@@ -348,8 +349,9 @@ static bool is_destroy_then_add_of_counter(const struct vxc_command *command, st
 }
 
 /* Ignores a malformed list, which is refused when it is proposed. */
-static int add_lines_for_command_list(struct vxc_pending_request *r, uint64_t namespace_id,
-                                      struct vxc_slice list, enum line_condition branch)
+[[nodiscard]] static int add_lines_for_command_list(struct vxc_pending_request *r,
+                                                    uint64_t namespace_id, struct vxc_slice list,
+                                                    enum line_condition branch)
 {
     struct vxc_command command;
     struct vxc_slice rest;
@@ -368,8 +370,8 @@ static int add_lines_for_command_list(struct vxc_pending_request *r, uint64_t na
 }
 
 /* Adds one line per name pattern. Ignores an overlong list, which is rejected when applied. */
-static int add_ephemeral_destroy_lines(struct vxc_pending_request *r,
-                                       const struct vxc_command *join)
+[[nodiscard]] static int add_ephemeral_destroy_lines(struct vxc_pending_request *r,
+                                                     const struct vxc_command *join)
 {
     struct vxc_command pattern = {0};
     struct vxc_slice rest;

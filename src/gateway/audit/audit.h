@@ -38,9 +38,11 @@ enum {
 /* ---- writes ---- */
 
 /* Starts an audit record if the message needs admin or operator permission. 0 or VXC_ENOMEM. */
-int vxc_audit_request(struct vxc_pending_request *request, const struct vxc_message *message);
+[[nodiscard]] int vxc_audit_request(struct vxc_pending_request *request,
+                                    const struct vxc_message *message);
 /* Starts an audit record if the command clears or destroys objects. 0 or VXC_ENOMEM. */
-int vxc_audit_command(struct vxc_pending_request *request, const struct vxc_command *command);
+[[nodiscard]] int vxc_audit_command(struct vxc_pending_request *request,
+                                    const struct vxc_command *command);
 /* Logs this member id, which the node has chosen, as the request's object. */
 void vxc_audit_set_member(struct vxc_pending_request *request, uint64_t id);
 /* Logs and frees the record, if the request has one. */

@@ -148,8 +148,8 @@ void vxc_delivery_queue_join_reply(struct vxc_caller *caller, const struct vxc_j
     queue_reply_group(caller, vxc_slice(join, sizeof *join), true);
 }
 
-static int encode_queued_join_reply(struct vxc_gateway *g, const uint8_t *queued,
-                                    struct vxc_buffer *out)
+[[nodiscard]] static int encode_queued_join_reply(struct vxc_gateway *g, const uint8_t *queued,
+                                                  struct vxc_buffer *out)
 {
     struct vxc_join_reply join;
     struct vxc_message m;
@@ -161,7 +161,7 @@ static int encode_queued_join_reply(struct vxc_gateway *g, const uint8_t *queued
     return rv != 0 ? rv : vxc_message_frame(&m, VXC_FRAME_RESPONSE, join.request_id, out);
 }
 
-static int send_next_reply_group(struct vxc_caller *caller, struct vxc_buffer *out)
+[[nodiscard]] static int send_next_reply_group(struct vxc_caller *caller, struct vxc_buffer *out)
 {
     struct vxc_outbound_queue *o = &caller->outbound;
     const uint8_t *head = o->replies.data + o->replies_sent;

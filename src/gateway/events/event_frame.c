@@ -45,8 +45,8 @@ static void build_change_event(const struct vxc_event *e, bool with_old_value,
     };
 }
 
-static int build_members_event(struct vxc_gateway *g, const struct vxc_event *e,
-                               struct vxc_message *m)
+[[nodiscard]] static int build_members_event(struct vxc_gateway *g, const struct vxc_event *e,
+                                             struct vxc_message *m)
 {
     m->kind = VXC_KIND_EVENT_MEMBERS;
     m->event_members = (struct vxc_msg_event_members){
@@ -74,8 +74,8 @@ static void build_members_delta(const struct vxc_event *e, struct vxc_message *m
     };
 }
 
-static int build_registrations_event(struct vxc_gateway *g, const struct vxc_event *e,
-                                     struct vxc_message *m)
+[[nodiscard]] static int build_registrations_event(struct vxc_gateway *g, const struct vxc_event *e,
+                                                   struct vxc_message *m)
 {
     m->kind = VXC_KIND_EVENT_REGISTRATIONS;
     m->event_registrations = (struct vxc_msg_event_registrations){
@@ -85,8 +85,8 @@ static int build_registrations_event(struct vxc_gateway *g, const struct vxc_eve
         &m->event_registrations.registrations);
 }
 
-static int build_registrations_delta(struct vxc_gateway *g, const struct vxc_event *e,
-                                     struct vxc_message *m)
+[[nodiscard]] static int build_registrations_delta(struct vxc_gateway *g, const struct vxc_event *e,
+                                                   struct vxc_message *m)
 {
     struct vxc_msg_event_registrations_delta *delta = &m->event_registrations_delta;
     int rv;
@@ -136,7 +136,7 @@ static bool drop_value_to_shrink_event(struct vxc_message *m)
 }
 
 /* An event can exceed the frame limit even if its request did not; values are then omitted. */
-static int encode_event_to_fit_frame(struct vxc_message *m, struct vxc_buffer *out)
+[[nodiscard]] static int encode_event_to_fit_frame(struct vxc_message *m, struct vxc_buffer *out)
 {
     int rv;
 
@@ -146,8 +146,9 @@ static int encode_event_to_fit_frame(struct vxc_message *m, struct vxc_buffer *o
     return rv;
 }
 
-static int encode_event(struct vxc_gateway *g, const struct vxc_event_delivery *delivery,
-                        struct vxc_buffer *out)
+[[nodiscard]] static int encode_event(struct vxc_gateway *g,
+                                      const struct vxc_event_delivery *delivery,
+                                      struct vxc_buffer *out)
 {
     const struct vxc_event *e = delivery->event;
     VXC_UNINITIALIZED struct vxc_message m;
@@ -215,8 +216,9 @@ static size_t frame_cache_slot(const struct vxc_event_delivery *delivery)
 }
 
 /* Returns a watch event's frame with watch id 0, borrowed until the next call. */
-static int cached_frame(struct vxc_gateway *g, const struct vxc_event_delivery *delivery,
-                        struct vxc_slice *bytes)
+[[nodiscard]] static int cached_frame(struct vxc_gateway *g,
+                                      const struct vxc_event_delivery *delivery,
+                                      struct vxc_slice *bytes)
 {
     const struct vxc_event *e = delivery->event;
     const uint64_t version = delivery->as_list && e->kind == VXC_WATCH_REGISTRATIONS

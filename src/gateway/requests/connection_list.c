@@ -144,7 +144,8 @@ static bool is_visible(const struct vxc_caller *viewer, const struct vxc_caller 
            VXC_PLANTED(access_connections_of_others);
 }
 
-static int put_row(const struct connection_row *row, uint64_t now_us, struct vxc_buffer *out)
+[[nodiscard]] static int put_row(const struct connection_row *row, uint64_t now_us,
+                                 struct vxc_buffer *out)
 {
     const struct vxc_caller *caller = row->caller;
     const struct vxc_connection_stats *stats = &caller->stats;
@@ -177,9 +178,9 @@ static int put_row(const struct connection_row *row, uint64_t now_us, struct vxc
 }
 
 /* Sends one page of the sorted rows. The cursor is the last row's connection id. */
-static int answer_with_page_of_rows(struct vxc_caller *viewer, uint32_t request_id,
-                                    const struct vxc_msg_connection_list *request,
-                                    const struct connection_row *rows, size_t count)
+[[nodiscard]] static int answer_with_page_of_rows(struct vxc_caller *viewer, uint32_t request_id,
+                                                  const struct vxc_msg_connection_list *request,
+                                                  const struct connection_row *rows, size_t count)
 {
     struct vxc_gateway *g = viewer->gateway;
     const uint64_t limit = vxc_min_u64(request->limit != 0 ? request->limit : UINT32_MAX,

@@ -249,7 +249,8 @@ struct unpaged_read {
     uint32_t count;
 };
 
-static int read_all_pages(struct vxc_caller *caller, struct unpaged_read *w, struct vxc_buffer *out)
+[[nodiscard]] static int read_all_pages(struct vxc_caller *caller, struct unpaged_read *w,
+                                        struct vxc_buffer *out)
 {
     struct vxc_result result;
     bool by_key = w->query.op == VXC_OP_MULTIMAP_GET;
@@ -287,7 +288,8 @@ static int read_all_pages(struct vxc_caller *caller, struct unpaged_read *w, str
 }
 
 /* Groups pairs that are sorted by key into each key and its values. */
-static int group_by_key(struct vxc_list pairs, struct vxc_buffer *out, uint32_t *groups)
+[[nodiscard]] static int group_by_key(struct vxc_list pairs, struct vxc_buffer *out,
+                                      uint32_t *groups)
 {
     struct vxc_slice last = {0};
     struct vxc_slice key;

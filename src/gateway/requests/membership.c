@@ -66,8 +66,9 @@ static bool is_member(const struct vxc_gateway *g, uint64_t id)
     return false;
 }
 
-static int put_member(const struct vxc_gateway *g, const struct vxc_replica_member *member,
-                      uint64_t primary_id, struct vxc_buffer *out)
+[[nodiscard]] static int put_member(const struct vxc_gateway *g,
+                                    const struct vxc_replica_member *member, uint64_t primary_id,
+                                    struct vxc_buffer *out)
 {
     struct vxc_message m = vxc_message_of(VXC_KIND_MEMBER_INFO);
     bool has_contact = member->since_contact_ms != UINT64_MAX && member->id != g->options.node_id;
@@ -232,8 +233,8 @@ static bool is_address(struct vxc_slice address)
 }
 
 /* Checks a new member's address against those of the other members. */
-static int check_address(const struct vxc_gateway *g, struct vxc_slice address,
-                         struct vxc_error *err)
+[[nodiscard]] static int check_address(const struct vxc_gateway *g, struct vxc_slice address,
+                                       struct vxc_error *err)
 {
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
     const uint32_t count = vxc_replica_members(g->options.replica, members);
@@ -293,8 +294,8 @@ static void begin_member_add(struct vxc_pending_request *r, const struct vxc_msg
     }
 }
 
-static int propose_member_row_removed(struct vxc_gateway *g, uint64_t id,
-                                      struct vxc_proposal *proposal)
+[[nodiscard]] static int propose_member_row_removed(struct vxc_gateway *g, uint64_t id,
+                                                    struct vxc_proposal *proposal)
 {
     struct vxc_command forget = {.op = VXC_OP_MEMBER_FORGET, .a = (int64_t)id};
 

@@ -17,7 +17,8 @@ static uint64_t session_record_namespace_id(struct vxc_slice record)
 }
 
 /* Converts a session record (src/fsm/sessions/session.c) to session_info. */
-static int session_info(struct vxc_gateway *g, struct vxc_slice record, struct vxc_message *m)
+[[nodiscard]] static int session_info(struct vxc_gateway *g, struct vxc_slice record,
+                                      struct vxc_message *m)
 {
     struct vxc_reader r = vxc_reader(record);
     struct vxc_msg_session_info *info = &m->session_info;
@@ -74,7 +75,8 @@ static struct vxc_slice read_lock_owner_name(struct vxc_reader *r)
 }
 
 /* Converts a lock record (src/fsm/objects/lock.c) to lock_info, without waiters. */
-static int lock_info(struct vxc_slice name, struct vxc_slice record, struct vxc_message *m)
+[[nodiscard]] static int lock_info(struct vxc_slice name, struct vxc_slice record,
+                                   struct vxc_message *m)
 {
     struct vxc_reader r = vxc_reader(record);
     struct vxc_msg_lock_info *info = &m->lock_info;
@@ -93,7 +95,7 @@ static int lock_info(struct vxc_slice name, struct vxc_slice record, struct vxc_
 }
 
 /* Converts a waiter record to lock_waiter, and appends it as an item. */
-static int put_waiter(struct vxc_slice record, struct vxc_buffer *out)
+[[nodiscard]] static int put_waiter(struct vxc_slice record, struct vxc_buffer *out)
 {
     struct vxc_reader r = vxc_reader(record);
     struct vxc_message m = vxc_message_of(VXC_KIND_LOCK_WAITER);
@@ -110,8 +112,8 @@ static int put_waiter(struct vxc_slice record, struct vxc_buffer *out)
 }
 
 /* Converts a list of a lock record and the first page of its waiters to lock_info. */
-static int lock_info_with_waiters(struct vxc_slice name, struct vxc_slice value,
-                                  struct vxc_buffer *waiters, struct vxc_message *m)
+[[nodiscard]] static int lock_info_with_waiters(struct vxc_slice name, struct vxc_slice value,
+                                                struct vxc_buffer *waiters, struct vxc_message *m)
 {
     struct vxc_list list;
     struct vxc_slice record;
@@ -184,9 +186,9 @@ static int append_lock_search_row(struct vxc_caller *caller, struct vxc_slice fi
     return rv != 0 ? rv : vxc_record_append_as_item(&m, out);
 }
 
-static int append_registration_row(struct vxc_caller *caller, struct vxc_slice first,
-                                   struct vxc_slice second, struct vxc_buffer *scratch,
-                                   struct vxc_buffer *out)
+[[nodiscard]] static int append_registration_row(struct vxc_caller *caller, struct vxc_slice first,
+                                                 struct vxc_slice second,
+                                                 struct vxc_buffer *scratch, struct vxc_buffer *out)
 {
     int rv = second.size < 8 ? VXC_ECORRUPT : vxc_buffer_put_bytes(out, first);
 
@@ -231,9 +233,9 @@ static int append_address_row(struct vxc_caller *caller, struct vxc_slice first,
 }
 
 /* Copies a row unchanged, such as usage_info, which the state machine encodes itself. */
-static int append_row_unchanged(struct vxc_caller *caller, struct vxc_slice first,
-                                struct vxc_slice second, struct vxc_buffer *scratch,
-                                struct vxc_buffer *out)
+[[nodiscard]] static int append_row_unchanged(struct vxc_caller *caller, struct vxc_slice first,
+                                              struct vxc_slice second, struct vxc_buffer *scratch,
+                                              struct vxc_buffer *out)
 {
     const int rv = vxc_buffer_put_bytes(out, first);
 
@@ -252,7 +254,7 @@ static int append_namespace_row(struct vxc_caller *caller, struct vxc_slice firs
 
 /* Reads grants, tokens or certificates. A user created with the flag to keep that list stores it as
  * zero bytes. */
-static int read_list_in_user_row(struct vxc_reader *row, struct vxc_list *list)
+[[nodiscard]] static int read_list_in_user_row(struct vxc_reader *row, struct vxc_list *list)
 {
     const struct vxc_slice bytes = vxc_reader_bytes(row);
 
@@ -280,8 +282,8 @@ static int append_user_row(struct vxc_caller *caller, struct vxc_slice first,
     return rv != 0 ? rv : vxc_record_append_as_item(&m, out);
 }
 
-static int put_limit(const struct vxc_gateway *g, struct vxc_limit_view *view,
-                     struct vxc_buffer *out)
+[[nodiscard]] static int put_limit(const struct vxc_gateway *g, struct vxc_limit_view *view,
+                                   struct vxc_buffer *out)
 {
     struct vxc_message m = vxc_message_of(VXC_KIND_LIMIT_INFO);
     const int rv = vxc_buffer_put_bytes(out, view->name);
@@ -476,8 +478,8 @@ static void answer_value(struct vxc_caller *caller, uint32_t request_id, struct 
     vxc_reply_message(caller, request_id, 0, &reply);
 }
 
-static int append_snapshot_job_status(const struct vxc_snapshot_job_status *view,
-                                      struct vxc_buffer *out)
+[[nodiscard]] static int append_snapshot_job_status(const struct vxc_snapshot_job_status *view,
+                                                    struct vxc_buffer *out)
 {
     struct vxc_message m = vxc_message_of(VXC_KIND_SNAPSHOT_INFO);
     struct vxc_msg_snapshot_info *info = &m.snapshot_info;

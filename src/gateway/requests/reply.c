@@ -155,8 +155,8 @@ int vxc_state_read_pairs(struct vxc_slice encoded, struct vxc_list *pairs)
 }
 
 /* Converts a list of keys, or of values, to pairs whose other element is empty. */
-static int pairs_of_items(struct vxc_slice encoded, bool keys, struct vxc_buffer *out,
-                          struct vxc_list *rows)
+[[nodiscard]] static int pairs_of_items(struct vxc_slice encoded, bool keys, struct vxc_buffer *out,
+                                        struct vxc_list *rows)
 {
     struct vxc_list items;
     struct vxc_slice item;
@@ -195,8 +195,9 @@ static enum page_content page_content_of(const struct vxc_pending_request *r)
     }
 }
 
-static int fill_page_reply(struct vxc_caller *caller, const struct vxc_pending_request *r,
-                           const struct vxc_result *result, struct vxc_message *m)
+[[nodiscard]] static int fill_page_reply(struct vxc_caller *caller,
+                                         const struct vxc_pending_request *r,
+                                         const struct vxc_result *result, struct vxc_message *m)
 {
     enum page_content content = page_content_of(r);
     struct vxc_list rows = {0};

@@ -61,7 +61,7 @@ static void fill_command(const struct vxc_message *m, struct vxc_command *c)
     }
 }
 
-static int fail_invalid(const char **text, const char *reason)
+[[nodiscard]] static int fail_invalid(const char **text, const char *reason)
 {
     *text = reason;
     return VXC_EINVAL;
@@ -70,8 +70,9 @@ static int fail_invalid(const char **text, const char *reason)
 /* ---- special requests ---- */
 
 /* Encodes the session's full set of registrations as a list of commands. */
-static int route_registration_resync(const struct vxc_message *m, struct vxc_buffer *scratch,
-                                     struct vxc_command *c, const char **text)
+[[nodiscard]] static int route_registration_resync(const struct vxc_message *m,
+                                                   struct vxc_buffer *scratch,
+                                                   struct vxc_command *c, const char **text)
 {
     struct vxc_list list = m->registration_resync.registrations;
     struct vxc_slice payload;
@@ -96,8 +97,8 @@ static int route_registration_resync(const struct vxc_message *m, struct vxc_buf
     return rv;
 }
 
-static int route_node_start(const struct vxc_msg_node_start *start, struct vxc_buffer *scratch,
-                            struct vxc_command *c)
+[[nodiscard]] static int route_node_start(const struct vxc_msg_node_start *start,
+                                          struct vxc_buffer *scratch, struct vxc_command *c)
 {
     int rv = vxc_buffer_put_u32(scratch, start->ephemeral.count);
 
@@ -112,7 +113,7 @@ static int route_node_start(const struct vxc_msg_node_start *start, struct vxc_b
 }
 
 /* Appends a list with its u32 size. Wire and state share the format: u32 count, then items. */
-static int put_list(struct vxc_list list, struct vxc_buffer *out)
+[[nodiscard]] static int put_list(struct vxc_list list, struct vxc_buffer *out)
 {
     int rv = vxc_buffer_put_u32(out, (uint32_t)list.raw.size + 4);
 
@@ -120,8 +121,8 @@ static int put_list(struct vxc_list list, struct vxc_buffer *out)
     return rv != 0 ? rv : vxc_buffer_append(out, list.raw.data, list.raw.size);
 }
 
-static int route_user_set(const struct vxc_msg_user_set *set, struct vxc_buffer *scratch,
-                          struct vxc_command *c)
+[[nodiscard]] static int route_user_set(const struct vxc_msg_user_set *set,
+                                        struct vxc_buffer *scratch, struct vxc_command *c)
 {
     int rv = put_list(set->grants, scratch);
 
@@ -135,8 +136,8 @@ static int route_user_set(const struct vxc_msg_user_set *set, struct vxc_buffer 
 }
 
 /* Builds the enclosed write's command, with a fence. */
-static int route_fenced_write(const struct vxc_msg_fenced_write *fenced, struct vxc_command *c,
-                              const char **text)
+[[nodiscard]] static int route_fenced_write(const struct vxc_msg_fenced_write *fenced,
+                                            struct vxc_command *c, const char **text)
 {
     struct vxc_list list = fenced->write;
     struct vxc_message write;
@@ -161,7 +162,8 @@ static int route_fenced_write(const struct vxc_msg_fenced_write *fenced, struct 
 /* ---- transactions ---- */
 
 /* A compare becomes a query with the comparison in its flags. */
-static int route_compare(struct vxc_slice payload, struct vxc_command *c, const char **text)
+[[nodiscard]] static int route_compare(struct vxc_slice payload, struct vxc_command *c,
+                                       const char **text)
 {
     struct vxc_message m;
 
@@ -187,8 +189,8 @@ static bool allowed_in_transaction(uint16_t kind)
 }
 
 /* Appends one list of nested commands to `out`. */
-static int put_nested_commands(struct vxc_list list, bool compares, struct vxc_buffer *out,
-                               const char **text)
+[[nodiscard]] static int put_nested_commands(struct vxc_list list, bool compares,
+                                             struct vxc_buffer *out, const char **text)
 {
     struct vxc_buffer encoded = {0};
     struct vxc_slice payload;
@@ -216,8 +218,9 @@ static int put_nested_commands(struct vxc_list list, bool compares, struct vxc_b
     return rv;
 }
 
-static int route_transaction(const struct vxc_msg_transaction *t, struct vxc_buffer *scratch,
-                             struct vxc_command *c, const char **text)
+[[nodiscard]] static int route_transaction(const struct vxc_msg_transaction *t,
+                                           struct vxc_buffer *scratch, struct vxc_command *c,
+                                           const char **text)
 {
     size_t then_at;
     size_t else_at;

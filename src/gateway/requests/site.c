@@ -27,8 +27,8 @@ void vxc_site_refuse_old_epoch(struct vxc_caller *caller, const struct vxc_frame
                                "a site failover has started a new epoch; reconnect");
 }
 
-static int read_site_name(struct vxc_slice name, char site[VXC_SITE_TEXT_SIZE],
-                          struct vxc_error *err)
+[[nodiscard]] static int read_site_name(struct vxc_slice name, char site[VXC_SITE_TEXT_SIZE],
+                                        struct vxc_error *err)
 {
     vxc_site_name_copy(site, name);
     return site[0] != '\0' ? 0
@@ -37,7 +37,7 @@ static int read_site_name(struct vxc_slice name, char site[VXC_SITE_TEXT_SIZE],
 }
 
 /* A switchover uses the sites recorded in the state, which briefly lag the members' options. */
-static int check_sites_recorded(const struct vxc_gateway *g, struct vxc_error *err)
+[[nodiscard]] static int check_sites_recorded(const struct vxc_gateway *g, struct vxc_error *err)
 {
     struct vxc_replica_member members[VXC_CONFIGURATION_MEMBERS_MAX];
     const uint32_t count = vxc_replica_members(g->options.replica, members);

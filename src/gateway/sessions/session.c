@@ -120,7 +120,7 @@ bool vxc_session_find_namespace(struct vxc_caller *caller, struct vxc_slice name
 }
 
 /* Remembers only the name of a namespace that this node lacks or the caller may not access. */
-static int set_unresolved_namespace(struct vxc_caller *caller, struct vxc_slice name)
+[[nodiscard]] static int set_unresolved_namespace(struct vxc_caller *caller, struct vxc_slice name)
 {
     uint8_t *copy = vxc_malloc(name.size + 1); /* the default namespace's name is empty */
 

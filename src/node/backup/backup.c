@@ -90,8 +90,8 @@ make_retention_options(struct vxc_backups *b, uint64_t index,
                                          .on_corrupt = on_corrupt_file};
 }
 
-static int remove_expired_backups(struct vxc_backups *b, const char *made, uint64_t index,
-                                  struct vxc_error *err)
+[[nodiscard]] static int remove_expired_backups(struct vxc_backups *b, const char *made,
+                                                uint64_t index, struct vxc_error *err)
 {
     const struct vxc_snapshot_progress progress = vxc_backup_report_progress_callback(&b->report);
     struct vxc_backup_retention retention = make_retention_options(b, index, &progress);
@@ -127,7 +127,7 @@ static bool remove_backups_for_space(struct vxc_backups *b, uint64_t bytes)
 /* Frees space for a backup. If it shares the data disk, the retained Raft log is deleted before any
  * backup is. Returns 0 if the next attempt can start, VXC_EBUSY if it must wait for the log to
  * shrink, or VXC_ENOSPC. */
-static int reclaim_space(struct vxc_backups *b, uint64_t bytes)
+[[nodiscard]] static int reclaim_space(struct vxc_backups *b, uint64_t bytes)
 {
     struct vxc_node_stats stats;
     uint64_t log_bytes = 0;
@@ -169,7 +169,7 @@ static uint64_t estimate_backup_bytes(const struct vxc_backups *b)
                        b->view.stats.quota_bytes);
 }
 
-static int make_backup(struct vxc_backups *b, struct vxc_error *err)
+[[nodiscard]] static int make_backup(struct vxc_backups *b, struct vxc_error *err)
 {
     const uint64_t began_ms = vxc_clock_now_ms();
     struct vxc_backup_job job = {.link = &b->link,
@@ -208,7 +208,7 @@ static void resolve_directory_symlinks(struct vxc_backups *b)
     vxc_backup_report_end_io(&b->report);
 }
 
-static int lock_and_make_if_due(struct vxc_backups *b, struct vxc_error *err)
+[[nodiscard]] static int lock_and_make_if_due(struct vxc_backups *b, struct vxc_error *err)
 {
     int rv;
 
@@ -393,7 +393,7 @@ static struct vxc_backups *new_backups(struct vxc_node *node)
 }
 
 /* Returns the result of the worker's initial directory check, or 0 on a timeout. */
-static int await_initial_directory_check(struct vxc_backups *b, struct vxc_error *err)
+[[nodiscard]] static int await_initial_directory_check(struct vxc_backups *b, struct vxc_error *err)
 {
     const uint64_t deadline_ms = vxc_clock_now_ms() + FIRST_CHECK_MS;
     struct vxc_error result;

@@ -29,7 +29,7 @@ struct vxc_backup_status {
 
 /* Sets node->backups if the node has a backup directory, possibly even on failure. The threads wait
  * until the node's loop runs. VXC_EINVAL: the directory can never be used; VXC_ENOMEM. */
-int vxc_backups_start(struct vxc_node *node, struct vxc_error *err);
+[[nodiscard]] int vxc_backups_start(struct vxc_node *node, struct vxc_error *err);
 /* Called on the loop thread in each turn: reacts to membership changes, and passes the last
  * backup's index to log retention. Accepts NULL. */
 void vxc_backups_on_turn(struct vxc_backups *backups);

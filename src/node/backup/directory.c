@@ -26,14 +26,14 @@
 constexpr uint64_t RESERVE_MIN = 16ull * VXC_MIB;
 constexpr uint64_t RESERVE_MAX = 1024ull * VXC_MIB;
 
-static int errno_error(struct vxc_error *err, const char *operation, const char *path)
+[[nodiscard]] static int errno_error(struct vxc_error *err, const char *operation, const char *path)
 {
     return vxc_error_set(err, vxc_error_from_errno(errno), "%s: %s: %s", path, operation,
                          strerror(errno));
 }
 
 /* Turns errno into a message that tells the operator why the directory is unusable. */
-static int directory_error(struct vxc_error *err, const char *path)
+[[nodiscard]] static int directory_error(struct vxc_error *err, const char *path)
 {
     switch (errno) {
     case ENOENT:
@@ -116,8 +116,8 @@ static int compare_newest_first(const void *a, const void *b)
                                            : strcmp(right->name, left->name);
 }
 
-static int add_file(struct vxc_backup_list *list, const struct vxc_backup_file *file,
-                    struct vxc_error *err)
+[[nodiscard]] static int add_file(struct vxc_backup_list *list, const struct vxc_backup_file *file,
+                                  struct vxc_error *err)
 {
     if (list->count == list->capacity) {
         const size_t capacity = list->capacity == 0 ? 32 : 2 * list->capacity;

@@ -55,32 +55,35 @@ void vxc_backup_dir_format_name(const struct vxc_backup_dir *directory, uint64_t
 bool vxc_backup_dir_has_file(const struct vxc_backup_dir *directory, const char *name);
 
 /* The caller frees list->files, even after a failure. */
-int vxc_backup_dir_list(const struct vxc_backup_dir *directory, struct vxc_backup_list *list,
-                        struct vxc_error *err);
+[[nodiscard]] int vxc_backup_dir_list(const struct vxc_backup_dir *directory,
+                                      struct vxc_backup_list *list, struct vxc_error *err);
 /* Reads only the file's header and trailer. Sets file->node_id. */
 enum vxc_backup_file_status vxc_backup_dir_classify(const struct vxc_backup_dir *directory,
                                                     struct vxc_backup_file *file);
 /* Reads the whole file and checks every checksum. VXC_ECORRUPT and others. */
-int vxc_backup_dir_verify(const struct vxc_backup_dir *directory,
-                          const struct vxc_backup_file *file,
-                          const struct vxc_snapshot_progress *progress, struct vxc_error *err);
-int vxc_backup_dir_remove(const struct vxc_backup_dir *directory,
-                          const struct vxc_backup_file *file, struct vxc_error *err);
+[[nodiscard]] int vxc_backup_dir_verify(const struct vxc_backup_dir *directory,
+                                        const struct vxc_backup_file *file,
+                                        const struct vxc_snapshot_progress *progress,
+                                        struct vxc_error *err);
+[[nodiscard]] int vxc_backup_dir_remove(const struct vxc_backup_dir *directory,
+                                        const struct vxc_backup_file *file, struct vxc_error *err);
 
 /* Finds the newest good backup made no later than now_ms; unix_ms is 0 if there is none.
  * VXC_ENOTFOUND, VXC_EINVAL: the path is not a directory; VXC_EREADONLY, VXC_EIO. */
-int vxc_backup_dir_find_newest(const struct vxc_backup_dir *directory, uint64_t now_ms,
-                               struct vxc_backup_file *newest, struct vxc_error *err);
+[[nodiscard]] int vxc_backup_dir_find_newest(const struct vxc_backup_dir *directory,
+                                             uint64_t now_ms, struct vxc_backup_file *newest,
+                                             struct vxc_error *err);
 
 /* Takes the lock that lets one member of a cluster write at a time, and removes partial files of
  * killed members. VXC_ELOCKED: another member holds it. */
-int vxc_backup_dir_lock(struct vxc_backup_dir *directory, struct vxc_error *err);
+[[nodiscard]] int vxc_backup_dir_lock(struct vxc_backup_dir *directory, struct vxc_error *err);
 void vxc_backup_dir_unlock(struct vxc_backup_dir *directory);
 
 /* Checks that `bytes` fit with `reserve_bytes` left free. The VXC_ENOSPC message names `what` and
  * the shortfall. */
-int vxc_backup_dir_check_space(const char *path, uint64_t bytes, uint64_t reserve_bytes,
-                               const char *what, struct vxc_error *err);
+[[nodiscard]] int vxc_backup_dir_check_space(const char *path, uint64_t bytes,
+                                             uint64_t reserve_bytes, const char *what,
+                                             struct vxc_error *err);
 /* The bytes that must stay free on the data disk: a twentieth of its size, within limits. */
 uint64_t vxc_backup_dir_reserve_bytes(const char *data_dir);
 /* The free bytes plus those in the files of this cluster; UINT64_MAX if that is unknown. */

@@ -18,10 +18,11 @@ struct vxc_backup_history {
 };
 
 /* Call on the loop thread of a started node. VXC_ENOMEM. */
-int vxc_backup_history_read_from_node(struct vxc_backup_history *history, struct vxc_node *node);
+[[nodiscard]] int vxc_backup_history_read_from_node(struct vxc_backup_history *history,
+                                                    struct vxc_node *node);
 /* Adds a member with the incarnation of its data directory. VXC_ENOMEM. */
-int vxc_backup_history_add_member(struct vxc_backup_history *history, uint64_t node_id,
-                                  uint64_t incarnation);
+[[nodiscard]] int vxc_backup_history_add_member(struct vxc_backup_history *history,
+                                                uint64_t node_id, uint64_t incarnation);
 void vxc_backup_history_free(struct vxc_backup_history *history);
 
 /* Whether this cluster made the snapshot. False for a restored cluster if the file does not record

@@ -54,8 +54,9 @@ static uint32_t compute_takeover_rank(const struct vxc_backup_local_view *s, str
     return rank;
 }
 
-static int update_takeover_rank(struct vxc_backup_local_view *s, struct vxc_local_client *client,
-                                struct vxc_error *err)
+[[nodiscard]] static int update_takeover_rank(struct vxc_backup_local_view *s,
+                                              struct vxc_local_client *client,
+                                              struct vxc_error *err)
 {
     const struct vxc_request request = vxc_request(VXC_CALL_MEMBER_LIST);
     const struct vxc_reply *reply;

@@ -25,9 +25,11 @@ struct vxc_backup_local_view {
 };
 
 /* Queries the node, waiting for its loop to run. Fails if the node is busy or stopping. */
-int vxc_backup_local_view_refresh(struct vxc_backup_local_view *view, struct vxc_error *err);
+[[nodiscard]] int vxc_backup_local_view_refresh(struct vxc_backup_local_view *view,
+                                                struct vxc_error *err);
 /* Scans the directory for backups, including those of other members and of earlier runs. */
-int vxc_backup_local_view_scan_directory(struct vxc_backup_local_view *view, struct vxc_error *err);
+[[nodiscard]] int vxc_backup_local_view_scan_directory(struct vxc_backup_local_view *view,
+                                                       struct vxc_error *err);
 /* Records a backup that this member has made. */
 void vxc_backup_local_view_record_backup(struct vxc_backup_local_view *view,
                                          const struct vxc_backup_record *made);

@@ -49,7 +49,8 @@ static void choose_name(const struct vxc_backup_job *m, struct vxc_backup_record
     }
 }
 
-static int check_space(const struct backup_attempt *w, uint64_t bytes, struct vxc_error *err)
+[[nodiscard]] static int check_space(const struct backup_attempt *w, uint64_t bytes,
+                                     struct vxc_error *err)
 {
     return vxc_backup_dir_check_space(w->job->directory->path, bytes, w->reserve_bytes, "a backup",
                                       err);
@@ -71,7 +72,7 @@ static int call_node(void *data, const struct vxc_request *request, struct vxc_b
     return rv;
 }
 
-static int open_file(struct backup_attempt *w, struct vxc_error *err)
+[[nodiscard]] static int open_file(struct backup_attempt *w, struct vxc_error *err)
 {
     char name[VXC_BACKUP_NAME_MAX];
 
@@ -123,7 +124,7 @@ static int on_pause(void *data, unsigned ms, struct vxc_error *err)
 
 /* ---- publishing ---- */
 
-static int verify_and_publish_file(struct backup_attempt *w, struct vxc_error *err)
+[[nodiscard]] static int verify_and_publish_file(struct backup_attempt *w, struct vxc_error *err)
 {
     const struct vxc_snapshot_progress progress =
         vxc_backup_report_progress_callback(w->job->report);
@@ -142,7 +143,7 @@ static int verify_and_publish_file(struct backup_attempt *w, struct vxc_error *e
     return rv;
 }
 
-static int make_file(struct backup_attempt *w, struct vxc_error *err)
+[[nodiscard]] static int make_file(struct backup_attempt *w, struct vxc_error *err)
 {
     const struct vxc_clock *clock = vxc_clock_system();
     struct vxc_backup_job *m = w->job;

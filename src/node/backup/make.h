@@ -24,7 +24,7 @@ struct vxc_backup_job {
 /* On success, *made describes the backup. VXC_EBUSY: another snapshot is being saved, or the state
  * is being repaired; VXC_ECLOSED: the node is stopping; VXC_ENOSPC, VXC_ECORRUPT and others: no
  * file is left behind. */
-int vxc_backup_make(struct vxc_backup_job *job, struct vxc_backup_record *made,
-                    struct vxc_error *err);
+[[nodiscard]] int vxc_backup_make(struct vxc_backup_job *job, struct vxc_backup_record *made,
+                                  struct vxc_error *err);
 
 #endif

@@ -43,11 +43,13 @@ void vxc_backup_node_link_destroy(struct vxc_backup_node_link *link);
 
 /* Waits until the node's loop responds. VXC_ECLOSED: the link is canceled; VXC_ENOMEM. For one
  * thread only. */
-int vxc_backup_node_link_read_node_stats(struct vxc_backup_node_link *link,
-                                         struct vxc_node_stats *stats, struct vxc_error *err);
+[[nodiscard]] int vxc_backup_node_link_read_node_stats(struct vxc_backup_node_link *link,
+                                                       struct vxc_node_stats *stats,
+                                                       struct vxc_error *err);
 /* Opens a local client with all permissions. VXC_ECLOSED, VXC_ENOMEM. */
-int vxc_backup_node_link_connect(struct vxc_backup_node_link *link,
-                                 struct vxc_local_client **client, struct vxc_error *err);
+[[nodiscard]] int vxc_backup_node_link_connect(struct vxc_backup_node_link *link,
+                                               struct vxc_local_client **client,
+                                               struct vxc_error *err);
 /* Logs an event on the loop thread; `text` is a list of key=value. Does not wait. */
 void vxc_backup_node_link_log(struct vxc_backup_node_link *link, enum vxc_logged event,
                               const char *text);

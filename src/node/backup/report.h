@@ -34,7 +34,7 @@ struct vxc_backup_report {
 void vxc_backup_report_init(struct vxc_backup_report *report, struct vxc_backup_node_link *link,
                             const char *path, uint64_t every_ms);
 /* Starts the thread that detects a hung directory. Returns 0 or an errno value. */
-int vxc_backup_report_start_watchdog(struct vxc_backup_report *report);
+[[nodiscard]] int vxc_backup_report_start_watchdog(struct vxc_backup_report *report);
 /* Call after the link is canceled. */
 void vxc_backup_report_stop_watchdog(struct vxc_backup_report *report);
 void vxc_backup_report_free(struct vxc_backup_report *report);

@@ -161,7 +161,7 @@ static size_t select_expired(struct retention_plan *plan, bool with_next)
 }
 
 /* VXC_ECORRUPT: a file selected to be kept has been marked as corrupt. */
-static int verify_newest(struct retention_plan *plan, struct vxc_error *err)
+[[nodiscard]] static int verify_newest(struct retention_plan *plan, struct vxc_error *err)
 {
     const struct vxc_backup_retention *r = plan->retention;
     struct vxc_error why = {0};
@@ -186,7 +186,8 @@ static int verify_newest(struct retention_plan *plan, struct vxc_error *err)
 }
 
 /* Repeats the selection until the newest kept files pass verification. */
-static int select_and_verify(struct retention_plan *plan, bool with_next, struct vxc_error *err)
+[[nodiscard]] static int select_and_verify(struct retention_plan *plan, bool with_next,
+                                           struct vxc_error *err)
 {
     int rv;
 
@@ -216,8 +217,8 @@ static void add_candidate(struct retention_plan *plan, struct vxc_backup_file *f
 }
 
 /* The caller closes the plan even after a failure. */
-static int open_plan(struct retention_plan *plan, const struct vxc_backup_retention *r,
-                     struct vxc_error *err)
+[[nodiscard]] static int open_plan(struct retention_plan *plan,
+                                   const struct vxc_backup_retention *r, struct vxc_error *err)
 {
     const struct vxc_snapshot_progress *progress = r->progress;
     int rv;
@@ -254,7 +255,7 @@ static void close_plan(struct retention_plan *plan)
 }
 
 /* Takes the expired files out of the directory and the plan. */
-static int remove_expired(struct retention_plan *plan, struct vxc_error *err)
+[[nodiscard]] static int remove_expired(struct retention_plan *plan, struct vxc_error *err)
 {
     size_t kept = 0;
     int rv = 0;
@@ -271,8 +272,8 @@ static int remove_expired(struct retention_plan *plan, struct vxc_error *err)
     return rv;
 }
 
-static int apply_policy(struct retention_plan *plan, const struct vxc_backup_retention *r,
-                        struct vxc_error *err)
+[[nodiscard]] static int apply_policy(struct retention_plan *plan,
+                                      const struct vxc_backup_retention *r, struct vxc_error *err)
 {
     int rv = open_plan(plan, r, err);
 

@@ -36,13 +36,14 @@ struct vxc_backup_retention {
 };
 
 /* Removes what the policy does not keep. */
-int vxc_backup_retention_apply(const struct vxc_backup_retention *retention, struct vxc_error *err);
+[[nodiscard]] int vxc_backup_retention_apply(const struct vxc_backup_retention *retention,
+                                             struct vxc_error *err);
 
 /* For a full directory: applies the policy. If that removes nothing, it removes what the next
  * backup would expire and then the oldest ones down to keep_min, but only if `needed_bytes` are
  * free as a result. The newest good backup always stays. *removed counts the files. */
-int vxc_backup_retention_free_space(const struct vxc_backup_retention *retention,
-                                    uint64_t needed_bytes, uint64_t *removed,
-                                    struct vxc_error *err);
+[[nodiscard]] int vxc_backup_retention_free_space(const struct vxc_backup_retention *retention,
+                                                  uint64_t needed_bytes, uint64_t *removed,
+                                                  struct vxc_error *err);
 
 #endif

@@ -18,7 +18,8 @@ static bool is_given(const char *text)
     return text != NULL && text[0] != '\0';
 }
 
-static int check_host_needs_tls(const struct vxc_config *config, struct vxc_error *err)
+[[nodiscard]] static int check_host_needs_tls(const struct vxc_config *config,
+                                              struct vxc_error *err)
 {
     if (config->host == NULL || vxc_host_is_loopback(config->host) || is_given(config->tls)) {
         return 0;
@@ -36,9 +37,9 @@ static int check_host_needs_tls(const struct vxc_config *config, struct vxc_erro
 
 /* Members on non-loopback addresses need a secret, and either TLS or explicit consent to
  * plaintext. */
-static int check_remote_members_are_secured(const struct vxc_config *config,
-                                            const struct vxc_cluster_address_list *spec,
-                                            struct vxc_error *err)
+[[nodiscard]] static int
+check_remote_members_are_secured(const struct vxc_config *config,
+                                 const struct vxc_cluster_address_list *spec, struct vxc_error *err)
 {
     for (uint32_t i = 0; i < spec->count; i++) {
         const char *address = spec->members[i].address;
@@ -93,7 +94,8 @@ int vxc_config_check_own_address(const struct vxc_config *config,
     return 0;
 }
 
-static int check_members_can_authenticate(const struct vxc_config *config, struct vxc_error *err)
+[[nodiscard]] static int check_members_can_authenticate(const struct vxc_config *config,
+                                                        struct vxc_error *err)
 {
     if (config->require_auth && !is_given(config->secret_file) && !is_given(config->tls)) {
         return vxc_error_set(err, VXC_EINVAL,
@@ -103,7 +105,7 @@ static int check_members_can_authenticate(const struct vxc_config *config, struc
     return 0;
 }
 
-static int check_host_is_set(const struct vxc_config *config, struct vxc_error *err)
+[[nodiscard]] static int check_host_is_set(const struct vxc_config *config, struct vxc_error *err)
 {
     return config->host != NULL
                ? 0
@@ -206,8 +208,8 @@ int vxc_config_check_admin(const char *address, bool has_tls, struct vxc_error *
 }
 
 /* Validates what the table of options cannot express; "" is valid. VXC_EINVAL. */
-static int check_option_syntax(const struct vxc_option *o, const struct vxc_config *config,
-                               struct vxc_error *err)
+[[nodiscard]] static int check_option_syntax(const struct vxc_option *o,
+                                             const struct vxc_config *config, struct vxc_error *err)
 {
     char host[VXC_ADDRESS_TEXT_MAX];
     uint8_t id[VXC_CLUSTER_ID_SIZE];
@@ -271,7 +273,7 @@ void vxc_config_lower_default_heartbeat(struct vxc_config *config)
     }
 }
 
-static int check_heartbeat(const struct vxc_config *config, struct vxc_error *err)
+[[nodiscard]] static int check_heartbeat(const struct vxc_config *config, struct vxc_error *err)
 {
     if (heartbeat_fits_election_timeout(config)) {
         return 0;
@@ -312,7 +314,7 @@ int vxc_config_check_supported(const struct vxc_config *config, struct vxc_error
     return 0;
 }
 
-static int check_ports(const struct vxc_config *config, struct vxc_error *err)
+[[nodiscard]] static int check_ports(const struct vxc_config *config, struct vxc_error *err)
 {
     struct vxc_endpoint admin;
 
@@ -342,9 +344,10 @@ int vxc_config_collect_error(const struct vxc_config_error_collector *collector,
 
 #define OPTIONS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
-static int check_all_options(const struct vxc_config *config,
-                             const struct vxc_config_error_collector *collector,
-                             struct vxc_cluster_address_list *spec, struct vxc_error *err)
+[[nodiscard]] static int check_all_options(const struct vxc_config *config,
+                                           const struct vxc_config_error_collector *collector,
+                                           struct vxc_cluster_address_list *spec,
+                                           struct vxc_error *err)
 {
     int rv =
         vxc_config_collect_error(collector, NULL, vxc_config_check_supported(config, err), err);

@@ -57,8 +57,8 @@ static bool read_mib(const struct vxc_option *o, const char *value, uint64_t *ou
     return true;
 }
 
-static int set_number(uint64_t *out, const struct vxc_option *o, const char *where,
-                      const char *value, struct vxc_error *err)
+[[nodiscard]] static int set_number(uint64_t *out, const struct vxc_option *o, const char *where,
+                                    const char *value, struct vxc_error *err)
 {
     char *end;
     unsigned long long number;
@@ -84,8 +84,8 @@ static int set_number(uint64_t *out, const struct vxc_option *o, const char *whe
     return 0;
 }
 
-static int set_size(uint64_t *out, const struct vxc_option *o, const char *where, const char *value,
-                    struct vxc_error *err)
+[[nodiscard]] static int set_size(uint64_t *out, const struct vxc_option *o, const char *where,
+                                  const char *value, struct vxc_error *err)
 {
     if (read_mib(o, value, out)) {
         return 0;

@@ -56,7 +56,8 @@ struct vxc_config vxc_config_defaults(void);
 
 /* Replaces *to with a copy of *from that owns its strings. The strings of *from may point into *to.
  * VXC_ENOMEM leaves *to unchanged. */
-int vxc_config_assign(struct vxc_config *to, const struct vxc_config *from, struct vxc_error *err);
+[[nodiscard]] int vxc_config_assign(struct vxc_config *to, const struct vxc_config *from,
+                                    struct vxc_error *err);
 /* Frees the strings. */
 void vxc_config_release(struct vxc_config *config);
 
@@ -67,25 +68,28 @@ void vxc_config_init_logger(const struct vxc_config *config, enum vxc_log_level 
 
 /* Makes one path option absolute, or all of them, so that the host program may change its working
  * directory. vxcd keeps its paths as they were given. VXC_ENOMEM. */
-int vxc_config_resolve_path(struct vxc_config *config, const char *name, struct vxc_error *err);
-int vxc_config_resolve_paths(struct vxc_config *config, struct vxc_error *err);
+[[nodiscard]] int vxc_config_resolve_path(struct vxc_config *config, const char *name,
+                                          struct vxc_error *err);
+[[nodiscard]] int vxc_config_resolve_paths(struct vxc_config *config, struct vxc_error *err);
 
 /* Replaces *config, which is zeroed or was loaded before, with the validated configuration of vxcd.
  * VXC_EINVAL names the bad value and its source. */
-int vxc_config_load(int argc, char **argv, struct vxc_config *config, struct vxc_error *err);
+[[nodiscard]] int vxc_config_load(int argc, char **argv, struct vxc_config *config,
+                                  struct vxc_error *err);
 
 /* Validates the options against each other, and fills in *spec as
  * vxc_config_parse_cluster_members() does. VXC_EINVAL. */
 struct vxc_cluster_address_list;
-int vxc_config_check(const struct vxc_config *config, struct vxc_cluster_address_list *spec,
-                     struct vxc_error *err);
+[[nodiscard]] int vxc_config_check(const struct vxc_config *config,
+                                   struct vxc_cluster_address_list *spec, struct vxc_error *err);
 
 /* Calls back for each setting that is valid but probably a mistake. */
 void vxc_config_warnings(const struct vxc_config *config, void *data,
                          void (*on_warning)(void *data, const char *option, const char *text));
 
 /* VXC_EINVAL if `backup` exists and is not a directory, or is inside `data`. May block. */
-int vxc_config_check_backup_directory(const char *backup, const char *data, struct vxc_error *err);
+[[nodiscard]] int vxc_config_check_backup_directory(const char *backup, const char *data,
+                                                    struct vxc_error *err);
 
 /* Calls back with a warning for each VERTX_CLUSTER_ environment variable that is unknown or
  * ignored. */
@@ -100,21 +104,23 @@ void vxc_config_help(FILE *out);
 /* Parses initial_cluster or join. With neither, count is 0: the node is alone or has stored its
  * members. VXC_EINVAL: malformed, both given, this node is not listed, or a network is exposed
  * without a secret. */
-int vxc_config_parse_cluster_members(const struct vxc_config *config,
-                                     struct vxc_cluster_address_list *spec, struct vxc_error *err);
+[[nodiscard]] int vxc_config_parse_cluster_members(const struct vxc_config *config,
+                                                   struct vxc_cluster_address_list *spec,
+                                                   struct vxc_error *err);
 
 /* Parses the discover option; count 0 = not given. VXC_EINVAL. */
-int vxc_config_parse_discover_option(const struct vxc_config *config,
-                                     struct vxc_cluster_address_list *names, struct vxc_error *err);
+[[nodiscard]] int vxc_config_parse_discover_option(const struct vxc_config *config,
+                                                   struct vxc_cluster_address_list *names,
+                                                   struct vxc_error *err);
 
 /* Checks that the node listens where initial_cluster expects it, unless it advertises another
  * address. VXC_EINVAL. */
-int vxc_config_check_own_address(const struct vxc_config *config,
-                                 const struct vxc_cluster_address_list *spec,
-                                 struct vxc_error *err);
+[[nodiscard]] int vxc_config_check_own_address(const struct vxc_config *config,
+                                               const struct vxc_cluster_address_list *spec,
+                                               struct vxc_error *err);
 
 /* Validates the HOST:PORT of --admin, which needs TLS except on loopback. VXC_EINVAL. */
-int vxc_config_check_admin(const char *address, bool has_tls, struct vxc_error *err);
+[[nodiscard]] int vxc_config_check_admin(const char *address, bool has_tls, struct vxc_error *err);
 
 /* Lowers the default heartbeat to fit a short election timeout. */
 void vxc_config_lower_default_heartbeat(struct vxc_config *config);

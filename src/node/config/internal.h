@@ -50,7 +50,8 @@ const struct vxc_option *vxc_option_find(const char *name, size_t size);
 /* Finds an option by either spelling that a file allows: node-id or VERTX_CLUSTER_NODE_ID. */
 const struct vxc_option *vxc_option_find_any_spelling(const char *name);
 /* Reports an unknown option and suggests a similar name. Returns VXC_EINVAL. */
-int vxc_option_report_unknown(const char *where, const char *name, struct vxc_error *err);
+[[nodiscard]] int vxc_option_report_unknown(const char *where, const char *name,
+                                            struct vxc_error *err);
 /* Writes the name of the option's environment variable. */
 void vxc_option_env_variable_name(const struct vxc_option *o, char name[64]);
 /* The field that holds the option's value. */
@@ -59,12 +60,13 @@ const void *vxc_option_field(const struct vxc_config *config, const struct vxc_o
 bool vxc_option_is_text(const struct vxc_option *o);
 /* Parses and sets one option; *config borrows `value`. VXC_EINVAL names `where`, the value and its
  * range. */
-int vxc_option_set(struct vxc_config *config, const struct vxc_option *o, const char *where,
-                   const char *value, struct vxc_error *err);
+[[nodiscard]] int vxc_option_set(struct vxc_config *config, const struct vxc_option *o,
+                                 const char *where, const char *value, struct vxc_error *err);
 /* Whether the option's value equals the default, even if it was given. */
 bool vxc_option_has_default(const struct vxc_config *config, const struct vxc_option *o);
 /* VXC_EINVAL if an option is set that only vxcd implements, and this is not vxcd. */
-int vxc_config_check_supported(const struct vxc_config *config, struct vxc_error *err);
+[[nodiscard]] int vxc_config_check_supported(const struct vxc_config *config,
+                                             struct vxc_error *err);
 /* Formats the option's value in a form that it accepts. `buffer` is used unless the value is a
  * string. */
 const char *vxc_option_text(const struct vxc_config *config, const struct vxc_option *o,
@@ -81,13 +83,15 @@ struct vxc_config_error_collector {
 };
 
 /* Returns rv; or, if there is a collector, passes the error to it and returns 0. */
-int vxc_config_collect_error(const struct vxc_config_error_collector *collector,
-                             const char *const *options, int rv, const struct vxc_error *err);
+[[nodiscard]] int vxc_config_collect_error(const struct vxc_config_error_collector *collector,
+                                           const char *const *options, int rv,
+                                           const struct vxc_error *err);
 
 /* Runs every check that vxcd makes before creating a node. The collector may be NULL.
  * VXC_EINVAL. */
-int vxc_config_check_all(const struct vxc_config *config,
-                         const struct vxc_config_error_collector *collector, struct vxc_error *err);
+[[nodiscard]] int vxc_config_check_all(const struct vxc_config *config,
+                                       const struct vxc_config_error_collector *collector,
+                                       struct vxc_error *err);
 
 /* ---- paths.c ---- */
 
@@ -120,17 +124,18 @@ void vxc_raw_options_record_file_line(struct vxc_raw_options *given, const struc
  * values point into the environment unconverted. */
 void vxc_raw_options_record_environment(struct vxc_raw_options *given, bool embedded);
 /* Records the options in argv, and sets config->help and config->version. VXC_EINVAL. */
-int vxc_raw_options_record_flags(struct vxc_raw_options *given, int argc, char **argv,
-                                 struct vxc_config *config, struct vxc_error *err);
+[[nodiscard]] int vxc_raw_options_record_flags(struct vxc_raw_options *given, int argc, char **argv,
+                                               struct vxc_config *config, struct vxc_error *err);
 /* Describes a value's source: "default", "--port", "VERTX_CLUSTER_PORT", "vxcd.conf:3". */
 void vxc_raw_options_describe_source(const struct vxc_raw_options *given,
                                      const struct vxc_option *o, char text[VXC_ERROR_TEXT_MAX]);
 /* Sets one option to its given value. */
-int vxc_raw_options_apply(const struct vxc_raw_options *given, const struct vxc_option *o,
-                          struct vxc_config *config, struct vxc_error *err);
+[[nodiscard]] int vxc_raw_options_apply(const struct vxc_raw_options *given,
+                                        const struct vxc_option *o, struct vxc_config *config,
+                                        struct vxc_error *err);
 /* Overwrites all given options in *config, which borrows the strings. */
-int vxc_raw_options_apply_all(struct vxc_raw_options *given, struct vxc_config *config,
-                              struct vxc_error *err);
+[[nodiscard]] int vxc_raw_options_apply_all(struct vxc_raw_options *given,
+                                            struct vxc_config *config, struct vxc_error *err);
 void vxc_raw_options_free(struct vxc_raw_options *given);
 
 enum vxc_option_source vxc_raw_options_source_of(const struct vxc_raw_options *given,

@@ -103,8 +103,9 @@ void vxc_config_free(struct vxc_config *config)
 
 /* Applies the given values and those of the file at given->path: all of them or none. Frees
  * *given. */
-static int apply_raw_options_and_file(struct vxc_raw_options *given, struct vxc_config *config,
-                                      struct vxc_error *err)
+[[nodiscard]] static int apply_raw_options_and_file(struct vxc_raw_options *given,
+                                                    struct vxc_config *config,
+                                                    struct vxc_error *err)
 {
     struct vxc_buffer text = {0}; /* contents of the file */
     struct vxc_config next = *config;
@@ -122,8 +123,8 @@ static int apply_raw_options_and_file(struct vxc_raw_options *given, struct vxc_
     return rv;
 }
 
-static int find_option_or_fail(const char *operation, const char *name, const struct vxc_option **o,
-                               struct vxc_error *err)
+[[nodiscard]] static int find_option_or_fail(const char *operation, const char *name,
+                                             const struct vxc_option **o, struct vxc_error *err)
 {
     name = name == NULL ? "" : name;
     *o = vxc_option_find_any_spelling(name);

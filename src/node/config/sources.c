@@ -194,8 +194,9 @@ enum vxc_option_source vxc_config_source(const struct vxc_config *config, const 
 
 /* A file may allow plaintext on a non-loopback address only if the host was chosen deliberately, in
  * the file or by a flag. VXC_EINVAL if the host comes from the environment. */
-static int check_plaintext_host_not_from_env(const struct vxc_raw_options *given,
-                                             const struct vxc_config *config, struct vxc_error *err)
+[[nodiscard]] static int check_plaintext_host_not_from_env(const struct vxc_raw_options *given,
+                                                           const struct vxc_config *config,
+                                                           struct vxc_error *err)
 {
     if (vxc_config_source(config, "i-accept-plaintext-on") != BY_FILE ||
         vxc_config_source(config, "host") != BY_ENVIRONMENT || vxc_host_is_loopback(config->host) ||

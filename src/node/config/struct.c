@@ -68,8 +68,8 @@ static void to_struct(const struct vxc_config *config, struct vxc_node_options *
 }
 
 /* Overwrites the fields of *config that the struct has. The strings are borrowed. */
-static int from_struct(const struct vxc_node_options *options, struct vxc_config *config,
-                       struct vxc_error *err)
+[[nodiscard]] static int from_struct(const struct vxc_node_options *options,
+                                     struct vxc_config *config, struct vxc_error *err)
 {
     if (options == NULL || options->struct_size < sizeof options->struct_size) {
         (void)vxc_error_set(err, VXC_EINVAL,
@@ -116,7 +116,8 @@ int vxc_node_options_environment(struct vxc_node_options *options, struct vxc_er
 }
 
 /* Validates a value that the program assigned, by parsing it like any other. */
-static int check_field(struct vxc_config *config, const struct vxc_option *o, struct vxc_error *err)
+[[nodiscard]] static int check_field(struct vxc_config *config, const struct vxc_option *o,
+                                     struct vxc_error *err)
 {
     const void *field = vxc_option_field(config, o);
     const char *value = NULL;

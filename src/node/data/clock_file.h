@@ -17,8 +17,8 @@ struct vxc_loop;
 /* Call after vxc_identity_register_start(). Only the record of the directory's previous start is
  * accepted, because a release that does not maintain the file may have run in between. `loop` is
  * borrowed, and is woken when the thread completes a write. VXC_ENOMEM. */
-int vxc_clock_file_open(const struct vxc_identity *identity, struct vxc_loop *loop,
-                        struct vxc_clock_file **file, struct vxc_error *err);
+[[nodiscard]] int vxc_clock_file_open(const struct vxc_identity *identity, struct vxc_loop *loop,
+                                      struct vxc_clock_file **file, struct vxc_error *err);
 /* Completes a pending write. Accepts NULL. */
 void vxc_clock_file_close(struct vxc_clock_file *file);
 

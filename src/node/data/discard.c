@@ -16,7 +16,8 @@ static const char corrupt_prefix[] = "state.damaged-";
 /* ---- discarding a founder's storage ---- */
 
 /* Deletes a file or directory. It is renamed first, so that a crash leaves all of it or nothing. */
-static int delete_atomically(const struct vxc_node *n, const char *name, struct vxc_error *err)
+[[nodiscard]] static int delete_atomically(const struct vxc_node *n, const char *name,
+                                           struct vxc_error *err)
 {
     char path[1200];
     char discarded[1200];
@@ -151,7 +152,7 @@ bool vxc_node_delete_quarantined_states(struct vxc_node *n)
     return number != 0;
 }
 
-static int rename_corrupt_state(struct vxc_node *n, struct vxc_error *err)
+[[nodiscard]] static int rename_corrupt_state(struct vxc_node *n, struct vxc_error *err)
 {
     DIR *dir = opendir(n->identity.path);
     unsigned long number;

@@ -34,7 +34,7 @@ void vxc_identity_path(const struct vxc_identity *identity, const char *name, ch
     (void)snprintf(out, 1200, "%s/%s", identity->path, name);
 }
 
-static int errno_error(struct vxc_error *err, const char *what, const char *path)
+[[nodiscard]] static int errno_error(struct vxc_error *err, const char *what, const char *path)
 {
     /* an invalid path is a configuration error, not a disk error */
     int code = errno == ENOENT || errno == ENOTDIR || errno == ENAMETOOLONG || errno == ELOOP
@@ -65,8 +65,9 @@ int vxc_identity_flush_directory(const struct vxc_identity *identity, struct vxc
 }
 
 /* Writes a small file atomically. With `durable`, it also survives a power failure. */
-static int write_atomically(const struct vxc_identity *identity, const char *name,
-                            const void *bytes, size_t size, bool durable, struct vxc_error *err)
+[[nodiscard]] static int write_atomically(const struct vxc_identity *identity, const char *name,
+                                          const void *bytes, size_t size, bool durable,
+                                          struct vxc_error *err)
 {
     char path[1200];
     char part[1210];
@@ -104,8 +105,9 @@ static bool overwrite_file(const char *path, const void *bytes, size_t size, boo
 
 /* For files that remain between starts. On a full disk the file is overwritten in place, which is
  * atomic too if it fits one sector. */
-static int rewrite_file(const struct vxc_identity *identity, const char *name, const void *bytes,
-                        size_t size, bool durable, struct vxc_error *err)
+[[nodiscard]] static int rewrite_file(const struct vxc_identity *identity, const char *name,
+                                      const void *bytes, size_t size, bool durable,
+                                      struct vxc_error *err)
 {
     const int rv = write_atomically(identity, name, bytes, size, durable, err);
     char path[1200];
@@ -130,8 +132,9 @@ static bool rename_to_spare_file(const struct vxc_identity *identity, const char
     return rename(path, spare) == 0 || unlink(path) == 0;
 }
 
-static int write_using_spare_file(const struct vxc_identity *identity, const char *name,
-                                  const char *text, bool durable, struct vxc_error *err)
+[[nodiscard]] static int write_using_spare_file(const struct vxc_identity *identity,
+                                                const char *name, const char *text, bool durable,
+                                                struct vxc_error *err)
 {
     char path[1200];
     char spare[1200];
@@ -190,7 +193,7 @@ static bool lock_file(int fd)
     return true;
 }
 
-static int take_lock(struct vxc_identity *identity, struct vxc_error *err)
+[[nodiscard]] static int take_lock(struct vxc_identity *identity, struct vxc_error *err)
 {
     char path[1200];
     char text[32];
@@ -239,7 +242,7 @@ uint64_t vxc_identity_new_incarnation(void)
 
 /* Increments the start count (`life`) in DIR/node. The node must send nothing before this is
  * durable. */
-static int increment_start_count(struct vxc_identity *identity, struct vxc_error *err)
+[[nodiscard]] static int increment_start_count(struct vxc_identity *identity, struct vxc_error *err)
 {
     uint8_t raw[NODE_FILE_SIZE];
 
@@ -278,8 +281,8 @@ static bool is_node_file_intact(const uint8_t *raw, ssize_t size)
 }
 
 /* Decodes the node id, incarnation and life from DIR/node. */
-static int decode_node_file(struct vxc_identity *identity, const char *path, const uint8_t *raw,
-                            ssize_t size, struct vxc_error *err)
+[[nodiscard]] static int decode_node_file(struct vxc_identity *identity, const char *path,
+                                          const uint8_t *raw, ssize_t size, struct vxc_error *err)
 {
     uint32_t format = is_node_file_intact(raw, size) ? vxc_load_u32(raw + AT_FORMAT) : 0;
 
@@ -327,7 +330,7 @@ int vxc_identity_write_file(const struct vxc_identity *identity, const char *nam
     return write_atomically(identity, name, bytes.data, bytes.size, true, err);
 }
 
-static int check_node_file(struct vxc_identity *identity, struct vxc_error *err)
+[[nodiscard]] static int check_node_file(struct vxc_identity *identity, struct vxc_error *err)
 {
     uint8_t raw[256]; /* a newer version may write a larger file */
     size_t size = sizeof raw;
@@ -397,7 +400,8 @@ static bool find_enclosing_data_directory(const char *path, char owner[PATH_MAX]
 
 /* Refuses to create an empty node where the user expects data, before anything is written. A node
  * that an earlier release created there still opens. */
-static int check_not_misplaced_directory(const struct vxc_identity *identity, struct vxc_error *err)
+[[nodiscard]] static int check_not_misplaced_directory(const struct vxc_identity *identity,
+                                                       struct vxc_error *err)
 {
     char owner[PATH_MAX];
     char path[1200];

@@ -39,20 +39,21 @@ struct vxc_identity {
 /* Creates the directory if absent (mode 0700), locks it, checks or records its node id, and
  * increments `life`. VXC_ELOCKED (names the holder's pid), VXC_EREADONLY, VXC_ENOSPC, VXC_EFOREIGN,
  * VXC_ECORRUPT; VXC_EINVAL for an LMDB directory or a subdirectory of a data directory. */
-int vxc_identity_open(const char *path, uint64_t node_id, struct vxc_identity *identity,
-                      struct vxc_error *err);
+[[nodiscard]] int vxc_identity_open(const char *path, uint64_t node_id,
+                                    struct vxc_identity *identity, struct vxc_error *err);
 /* vxc_identity_open() in two steps: lock, then register the start. After the first, node_id and
  * incarnation are the directory's, or 0 if it is new; the caller may then set them. */
-int vxc_identity_lock(const char *path, struct vxc_identity *identity, struct vxc_error *err);
-int vxc_identity_register_start(struct vxc_identity *identity, uint64_t node_id,
-                                struct vxc_error *err);
+[[nodiscard]] int vxc_identity_lock(const char *path, struct vxc_identity *identity,
+                                    struct vxc_error *err);
+[[nodiscard]] int vxc_identity_register_start(struct vxc_identity *identity, uint64_t node_id,
+                                              struct vxc_error *err);
 uint64_t vxc_identity_new_incarnation(void);
 /* Releases the lock. `clean`: the node stopped with all data flushed. */
 void vxc_identity_close(struct vxc_identity *identity, bool clean);
 
 /* VXC_ENOSPC only if no space was reserved, or if the file system needs space to overwrite. */
-int vxc_identity_write_endpoint(const struct vxc_identity *identity, const char *endpoint,
-                                struct vxc_error *err);
+[[nodiscard]] int vxc_identity_write_endpoint(const struct vxc_identity *identity,
+                                              const char *endpoint, struct vxc_error *err);
 void vxc_identity_remove_endpoint(const struct vxc_identity *identity);
 
 /* Whether the directory was moved or deleted. Its path may then belong to another node. */
@@ -80,13 +81,14 @@ void vxc_identity_write_line(const struct vxc_identity *identity, const char *na
 
 /* Small files that must not be lost; writes are atomic and durable. *size is the capacity on entry
  * and the size on return. VXC_ENOTFOUND leaves *err unchanged. */
-int vxc_identity_read_file(const struct vxc_identity *identity, const char *name, uint8_t *bytes,
-                           size_t *size, struct vxc_error *err);
-int vxc_identity_write_file(const struct vxc_identity *identity, const char *name,
-                            struct vxc_slice bytes, struct vxc_error *err);
+[[nodiscard]] int vxc_identity_read_file(const struct vxc_identity *identity, const char *name,
+                                         uint8_t *bytes, size_t *size, struct vxc_error *err);
+[[nodiscard]] int vxc_identity_write_file(const struct vxc_identity *identity, const char *name,
+                                          struct vxc_slice bytes, struct vxc_error *err);
 
 /* Makes the directory entries durable. */
-int vxc_identity_flush_directory(const struct vxc_identity *identity, struct vxc_error *err);
+[[nodiscard]] int vxc_identity_flush_directory(const struct vxc_identity *identity,
+                                               struct vxc_error *err);
 
 /* Writes DIR/name to `out`. */
 void vxc_identity_path(const struct vxc_identity *identity, const char *name, char out[1200]);

@@ -25,14 +25,15 @@ enum {
     RETRY_MS = 1000, /* delay after a failure, because each attempt blocks the loop */
 };
 
-static int errno_error(const struct vxc_node *n, const char *operation, const char *name,
-                       struct vxc_error *err)
+[[nodiscard]] static int errno_error(const struct vxc_node *n, const char *operation,
+                                     const char *name, struct vxc_error *err)
 {
     return vxc_error_set(err, vxc_error_from_errno(errno), "%s/%s: %s: %s", n->options.data, name,
                          operation, strerror(errno));
 }
 
-static int make_directory(const struct vxc_node *n, const char *name, struct vxc_error *err)
+[[nodiscard]] static int make_directory(const struct vxc_node *n, const char *name,
+                                        struct vxc_error *err)
 {
     char path[1200];
 
@@ -40,7 +41,8 @@ static int make_directory(const struct vxc_node *n, const char *name, struct vxc
     return mkdir(path, 0700) == 0 || errno == EEXIST ? 0 : errno_error(n, "create", name, err);
 }
 
-static int sync_directory(const struct vxc_node *n, const char *name, struct vxc_error *err)
+[[nodiscard]] static int sync_directory(const struct vxc_node *n, const char *name,
+                                        struct vxc_error *err)
 {
     char path[1200];
     int fd, rv;
@@ -67,8 +69,8 @@ static void remove_partial_directory(const struct vxc_node *n)
 
 /* ---- saving ---- */
 
-static int append_entries(struct vxc_log *from, uint64_t first, struct vxc_log *to,
-                          struct vxc_error *err)
+[[nodiscard]] static int append_entries(struct vxc_log *from, uint64_t first, struct vxc_log *to,
+                                        struct vxc_error *err)
 {
     const uint64_t last = vxc_log_last_index(from);
     int rv = 0;
@@ -89,7 +91,7 @@ static int append_entries(struct vxc_log *from, uint64_t first, struct vxc_log *
     return rv == 0 ? 0 : vxc_error_set(err, rv, "%s", vxc_strerror(rv));
 }
 
-static int copy_log(struct vxc_node *n, uint64_t first, struct vxc_error *err)
+[[nodiscard]] static int copy_log(struct vxc_node *n, uint64_t first, struct vxc_error *err)
 {
     const uint64_t share = vxc_log_bytes_after(n->log, first - 1) / SEGMENTS_PER_COPY;
     const struct vxc_log_options options = {
@@ -115,7 +117,7 @@ static int copy_log(struct vxc_node *n, uint64_t first, struct vxc_error *err)
 
 /* Installing a snapshot replaces the file without writing to it, so a hard link preserves the old
  * state. */
-static int hard_link_state(const struct vxc_node *n, struct vxc_error *err)
+[[nodiscard]] static int hard_link_state(const struct vxc_node *n, struct vxc_error *err)
 {
     char from[1200], to[1200];
     int rv = make_directory(n, PART "/state", err);
@@ -128,8 +130,8 @@ static int hard_link_state(const struct vxc_node *n, struct vxc_error *err)
     return rv != 0 ? rv : sync_directory(n, PART "/state", err);
 }
 
-static int write_directory(struct vxc_node *n, uint64_t after, const char *name,
-                           struct vxc_error *err)
+[[nodiscard]] static int write_directory(struct vxc_node *n, uint64_t after, const char *name,
+                                         struct vxc_error *err)
 {
     const uint64_t first = vxc_log_first_index(n->log);
     char part[1200], path[1200];
@@ -170,7 +172,8 @@ static bool has_commands(struct vxc_log *log, uint64_t after)
 }
 
 /* Idempotent, because the caller's removal of the entries can fail and be retried. */
-static int save_entries(struct vxc_node *n, uint64_t after, uint64_t epoch, struct vxc_error *err)
+[[nodiscard]] static int save_entries(struct vxc_node *n, uint64_t after, uint64_t epoch,
+                                      struct vxc_error *err)
 {
     const uint64_t last = vxc_log_last_index(n->log);
     char name[128], path[1200];

@@ -28,11 +28,12 @@ struct vxc_lost_writes {
 };
 
 /* The replica's on_discard callback: saves the entries from `index` on before they are removed. */
-int vxc_node_on_discard_entries(void *node, uint64_t index, uint64_t epoch);
+[[nodiscard]] int vxc_node_on_discard_entries(void *node, uint64_t index, uint64_t epoch);
 
 /* Saves the entries that are missing from the history of the snapshot in DATA/incoming, whose last
  * term is `term`. Call before installing the snapshot, and do not install it on failure. */
-int vxc_node_save_lost_writes(struct vxc_node *node, uint64_t term, struct vxc_error *err);
+[[nodiscard]] int vxc_node_save_lost_writes(struct vxc_node *node, uint64_t term,
+                                            struct vxc_error *err);
 
 /* The index after which the log, or the state before it, diverges from the history that ends in
  * `term`. If the exact index is unknown, returns a lower one. */
@@ -41,7 +42,7 @@ uint64_t vxc_lost_writes_last_shared_index(const struct vxc_log *log, const stru
 
 /* Advances *found, which starts zeroed, to the next directory in epoch order. VXC_ENOTFOUND, with
  * *err unset, if there is none. */
-int vxc_lost_writes_find_next(const char *data_dir, struct vxc_lost_writes *found,
-                              struct vxc_error *err);
+[[nodiscard]] int vxc_lost_writes_find_next(const char *data_dir, struct vxc_lost_writes *found,
+                                            struct vxc_error *err);
 
 #endif

@@ -17,7 +17,7 @@ enum { COMPACT_REPORT_MS = 5000 }; /* interval between log lines about a compact
 /* ---- the state ---- */
 
 /* Verifies the state before it is used, because LMDB does not detect corruption. */
-static int verify_state(struct vxc_node *n, const char *path, struct vxc_error *err)
+[[nodiscard]] static int verify_state(struct vxc_node *n, const char *path, struct vxc_error *err)
 {
     struct vxc_verify_report report;
     int rv;
@@ -56,7 +56,7 @@ static void on_compact(void *data, const struct vxc_store_compaction *progress)
     }
 }
 
-static int open_state(struct vxc_node *n, bool verify, struct vxc_error *err)
+[[nodiscard]] static int open_state(struct vxc_node *n, bool verify, struct vxc_error *err)
 {
     const struct vxc_capacity disk = vxc_capacity_of_file_system(n->identity.path);
     const struct vxc_store_options options = {.reserve_bytes = vxc_capacity_reserve_bytes(disk),

@@ -68,8 +68,8 @@ static void normalize_member_list(struct vxc_cluster_address_list *spec)
     }
 }
 
-static int parse_initial_cluster(struct restore_context *restore, const char *initial_cluster,
-                                 struct vxc_error *err)
+[[nodiscard]] static int parse_initial_cluster(struct restore_context *restore,
+                                               const char *initial_cluster, struct vxc_error *err)
 {
     bool found = false;
     int rv;
@@ -96,7 +96,8 @@ static int parse_initial_cluster(struct restore_context *restore, const char *in
                                  restore->node_id);
 }
 
-static int encode_configuration(struct restore_context *restore, struct vxc_error *err)
+[[nodiscard]] static int encode_configuration(struct restore_context *restore,
+                                              struct vxc_error *err)
 {
     struct vxc_configuration configuration = {.count = 1};
 
@@ -124,8 +125,9 @@ static void choose_random_cluster_id(struct vxc_fsm_restore_options *options)
 
 /* The cluster id is a prefix of the SHA-256 of CLUSTER_ID_PREFIX, the file's SHA-256 and the member
  * list. */
-static int derive_cluster_id(struct restore_context *restore,
-                             const struct vxc_snapshot_metadata *info, struct vxc_error *err)
+[[nodiscard]] static int derive_cluster_id(struct restore_context *restore,
+                                           const struct vxc_snapshot_metadata *info,
+                                           struct vxc_error *err)
 {
     struct vxc_fsm_restore_options *options = &restore->options;
     struct vxc_buffer text = {0};
@@ -188,7 +190,8 @@ static int rewrite_state_for_new_cluster(void *data, struct vxc_store *store,
 
 /* Encodes the bootstrap entry with a placeholder for the fencing token, which precedes the cluster
  * id. */
-static int encode_entry(struct restore_context *restore, uint64_t stamp_ms, struct vxc_error *err)
+[[nodiscard]] static int encode_entry(struct restore_context *restore, uint64_t stamp_ms,
+                                      struct vxc_error *err)
 {
     const struct vxc_command command = {
         .op = VXC_OP_BOOTSTRAP,

@@ -10,9 +10,10 @@
 /* Validates the node id and the member list. For several members, computes the cluster id that
  * restoring this snapshot would create. For a single node, whose id is random, yields zeros.
  * VXC_EINVAL, VXC_ENOMEM. */
-int vxc_restore_preview(const struct vxc_restore_options *options,
-                        const struct vxc_snapshot_metadata *info,
-                        uint8_t cluster_id[VXC_SNAPSHOT_CLUSTER_ID_SIZE], struct vxc_error *err);
+[[nodiscard]] int vxc_restore_preview(const struct vxc_restore_options *options,
+                                      const struct vxc_snapshot_metadata *info,
+                                      uint8_t cluster_id[VXC_SNAPSHOT_CLUSTER_ID_SIZE],
+                                      struct vxc_error *err);
 
 /* Properties of the restored state that determine the node's start options. */
 struct vxc_restored_state {
@@ -22,8 +23,9 @@ struct vxc_restored_state {
 
 /* Like vxc_node_restore(), but also fills in *state. Reads from `reader` (borrowed), or from
  * options->path if that is NULL. */
-int vxc_restore_run(const struct vxc_restore_options *options, struct vxc_snapshot_reader *reader,
-                    struct vxc_restore_report *report, struct vxc_restored_state *state,
-                    struct vxc_error *err);
+[[nodiscard]] int vxc_restore_run(const struct vxc_restore_options *options,
+                                  struct vxc_snapshot_reader *reader,
+                                  struct vxc_restore_report *report,
+                                  struct vxc_restored_state *state, struct vxc_error *err);
 
 #endif

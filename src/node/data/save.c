@@ -32,8 +32,9 @@ static void begin_save(void *data)
     vxc_loop_wake(n->loop);
 }
 
-static int submit_save(struct vxc_node *n, const char *path, int compression, void *data,
-                       vxc_snapshot_save_done_cb on_done, struct vxc_error *err)
+[[nodiscard]] static int submit_save(struct vxc_node *n, const char *path, int compression,
+                                     void *data, vxc_snapshot_save_done_cb on_done,
+                                     struct vxc_error *err)
 {
     struct save_arguments o = {
         .node = n,

@@ -25,8 +25,8 @@ struct stream_hash {
     size_t tail_size;
 };
 
-static int update_hash(struct stream_hash *h, const uint8_t *bytes, size_t size,
-                       struct vxc_error *err)
+[[nodiscard]] static int update_hash(struct stream_hash *h, const uint8_t *bytes, size_t size,
+                                     struct vxc_error *err)
 {
     const size_t hashed =
         h->tail_size + size - (size_t)vxc_min_u64(h->tail_size + size, TAIL_BYTES);
@@ -44,8 +44,8 @@ static int update_hash(struct stream_hash *h, const uint8_t *bytes, size_t size,
     return 0;
 }
 
-static int check_hash(const struct vxc_snapshot_download *d, const struct stream_hash *h,
-                      struct vxc_error *err)
+[[nodiscard]] static int check_hash(const struct vxc_snapshot_download *d,
+                                    const struct stream_hash *h, struct vxc_error *err)
 {
     uint8_t sha256[VXC_SNAPSHOT_SHA256_SIZE];
 
@@ -61,8 +61,8 @@ static int check_hash(const struct vxc_snapshot_download *d, const struct stream
     return 0;
 }
 
-static int request_status(struct vxc_snapshot_download *d, const struct vxc_request *request,
-                          struct vxc_error *err)
+[[nodiscard]] static int request_status(struct vxc_snapshot_download *d,
+                                        const struct vxc_request *request, struct vxc_error *err)
 {
     struct vxc_snapshot_record record;
     struct vxc_bytes value;
@@ -93,8 +93,8 @@ int vxc_snapshot_download_poll_status(struct vxc_snapshot_download *d, struct vx
 }
 
 /* Reads what the node has reported as written. */
-static int read_available_bytes(struct vxc_snapshot_download *d, struct stream_hash *h,
-                                struct vxc_error *err)
+[[nodiscard]] static int read_available_bytes(struct vxc_snapshot_download *d,
+                                              struct stream_hash *h, struct vxc_error *err)
 {
     const uint64_t end = d->snapshot.file_bytes;
     const uint32_t size_max = end - d->offset > BACKLOG_BYTES ? LARGE_READ_BYTES : SMALL_READ_BYTES;

@@ -25,10 +25,11 @@ struct vxc_snapshot_download {
 
 /* Downloads one snapshot; may be called again for another. VXC_ECORRUPT: the received bytes do not
  * match the node's SHA-256. */
-int vxc_snapshot_download_run(struct vxc_snapshot_download *download,
-                              enum vxc_snapshot_codec compression, struct vxc_error *err);
+[[nodiscard]] int vxc_snapshot_download_run(struct vxc_snapshot_download *download,
+                                            enum vxc_snapshot_codec compression,
+                                            struct vxc_error *err);
 /* Updates `snapshot`. A blocking `put` must call this regularly, or the node drops the snapshot. */
-int vxc_snapshot_download_poll_status(struct vxc_snapshot_download *download,
-                                      struct vxc_error *err);
+[[nodiscard]] int vxc_snapshot_download_poll_status(struct vxc_snapshot_download *download,
+                                                    struct vxc_error *err);
 
 #endif

@@ -23,7 +23,7 @@ unsigned vxc_node_member_format(void *node, uint64_t id);
 
 /* Call once at startup, after the state is opened and before the Raft log is replayed. VXC_EINVAL
  * if the data is already newer than the option permits. */
-int vxc_node_check_format(struct vxc_node *node, struct vxc_error *err);
+[[nodiscard]] int vxc_node_check_format(struct vxc_node *node, struct vxc_error *err);
 
 /* Called in each turn: logs a migration once it is applied or has arrived in a snapshot. The first
  * format that a new state reaches is not logged. */

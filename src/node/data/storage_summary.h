@@ -19,14 +19,15 @@ struct vxc_storage_summary {
 };
 
 /* `fsm` is NULL if the state is lost. Errors as for vxc_storage_summary_read_members(). */
-int vxc_storage_summary_read(struct vxc_log *log, const struct vxc_vote_file *vote,
-                             const struct vxc_fsm *fsm, struct vxc_storage_summary *stored,
-                             struct vxc_error *err);
+[[nodiscard]] int vxc_storage_summary_read(struct vxc_log *log, const struct vxc_vote_file *vote,
+                                           const struct vxc_fsm *fsm,
+                                           struct vxc_storage_summary *stored,
+                                           struct vxc_error *err);
 
 /* Reads the newest configuration up to entry `last`, and its index; both are zero if there is none.
  * VXC_ECORRUPT, VXC_EIO. */
-int vxc_storage_summary_read_members(struct vxc_log *log, uint64_t last,
-                                     struct vxc_configuration *members, uint64_t *index,
-                                     struct vxc_error *err);
+[[nodiscard]] int vxc_storage_summary_read_members(struct vxc_log *log, uint64_t last,
+                                                   struct vxc_configuration *members,
+                                                   uint64_t *index, struct vxc_error *err);
 
 #endif

@@ -124,7 +124,7 @@ void vxc_health_describe_disk_problems(const struct vxc_health *health, char *te
 /* ---- sampling ---- */
 
 /* Starts sampling the node every VXC_HEALTH_CHECK_MS. */
-int vxc_health_start(struct vxc_node *node, struct vxc_error *err);
+[[nodiscard]] int vxc_health_start(struct vxc_node *node, struct vxc_error *err);
 void vxc_health_stop(struct vxc_node *node); /* safe if never started */
 
 struct vxc_health_volume {

@@ -32,8 +32,9 @@ struct vxc_candidate {
 /* ---- DATA/discovery ---- */
 
 /* Leaves *record zeroed if the file does not exist. */
-static int load_discovery_record(const struct vxc_node *n, struct vxc_formation_record *record,
-                                 struct vxc_error *err)
+[[nodiscard]] static int load_discovery_record(const struct vxc_node *n,
+                                               struct vxc_formation_record *record,
+                                               struct vxc_error *err)
 {
     uint8_t bytes[RECORD_SIZE_MAX];
     size_t size = sizeof bytes;
@@ -52,7 +53,7 @@ static int load_discovery_record(const struct vxc_node *n, struct vxc_formation_
                                                       : "is corrupt");
 }
 
-static int save_discovery_record(const struct vxc_candidate *c, struct vxc_error *err)
+[[nodiscard]] static int save_discovery_record(const struct vxc_candidate *c, struct vxc_error *err)
 {
     struct vxc_buffer bytes = {0};
     const int rv = vxc_formation_record_encode(&c->formation.record, &bytes) != 0
@@ -189,7 +190,7 @@ static uint64_t on_discovery_round(void *data, const struct vxc_discovery_query_
     return c->pause_ms;
 }
 
-static int start_discovery_rounds(struct vxc_candidate *c, struct vxc_error *err)
+[[nodiscard]] static int start_discovery_rounds(struct vxc_candidate *c, struct vxc_error *err)
 {
     struct vxc_node *n = c->node;
     struct vxc_formation *f = &c->formation;
@@ -252,7 +253,7 @@ void vxc_node_close_candidate(struct vxc_node *n)
 
 /* ---- the identity ---- */
 
-static int claim_directory(struct vxc_node *n, struct vxc_error *err)
+[[nodiscard]] static int claim_directory(struct vxc_node *n, struct vxc_error *err)
 {
     const struct vxc_formation_record *record = &n->candidate->formation.record;
     int rv;

@@ -29,9 +29,10 @@ struct vxc_discovery_response_cache_state {
 /* ---- candidate.c ---- */
 
 /* Ends VXC_STATE_OPENING: claims the locked directory for the node's id, or starts discovery. */
-int vxc_node_determine_id(struct vxc_node *node, struct vxc_error *err);
+[[nodiscard]] int vxc_node_determine_id(struct vxc_node *node, struct vxc_error *err);
 /* Runs one turn in VXC_STATE_DISCOVERING. VXC_ECANCELED: the node was stopped. */
-int vxc_node_discover(struct vxc_node *node, uint64_t *wait_ms, struct vxc_error *err);
+[[nodiscard]] int vxc_node_discover(struct vxc_node *node, uint64_t *wait_ms,
+                                    struct vxc_error *err);
 /* Closes the candidate and its listener, if there is one. */
 void vxc_node_close_candidate(struct vxc_node *node);
 /* Deletes DATA/discovery, once the vote file has the cluster id. */
@@ -40,9 +41,10 @@ void vxc_node_delete_discovery_file(struct vxc_node *node);
 /* ---- discover.c ---- */
 
 /* Creates node->discovery on the open listener, with the callbacks in `hooks`. */
-int vxc_node_open_discovery(struct vxc_node *node, const struct vxc_discovery_options *hooks,
-                            struct vxc_error *err);
+[[nodiscard]] int vxc_node_open_discovery(struct vxc_node *node,
+                                          const struct vxc_discovery_options *hooks,
+                                          struct vxc_error *err);
 /* Creates node->discovery with the callbacks of a cluster member. */
-int vxc_node_open_member_discovery(struct vxc_node *node, struct vxc_error *err);
+[[nodiscard]] int vxc_node_open_member_discovery(struct vxc_node *node, struct vxc_error *err);
 
 #endif

@@ -84,8 +84,8 @@ int vxc_founding_check_cluster_id_option(const struct vxc_founding_inputs *f, st
 }
 
 /* A node that has --cluster-id but no stored id can only get its data from other members. */
-static int check_cluster_id_is_obtainable(const struct vxc_founding_inputs *f,
-                                          struct vxc_error *err)
+[[nodiscard]] static int check_cluster_id_is_obtainable(const struct vxc_founding_inputs *f,
+                                                        struct vxc_error *err)
 {
     const struct vxc_configuration *stored = &f->stored.members;
     const bool has_others = stored->count > 0
@@ -132,8 +132,9 @@ static bool has_always_been_single(const struct vxc_founding_inputs *f)
             VXC_PLANTED(shrunk_cluster_rejected));
 }
 
-static int reject_restored_member_mismatch(const struct vxc_founding_inputs *f, const char *stored,
-                                           const char *listed, struct vxc_error *err)
+[[nodiscard]] static int reject_restored_member_mismatch(const struct vxc_founding_inputs *f,
+                                                         const char *stored, const char *listed,
+                                                         struct vxc_error *err)
 {
     const char *list = f->options->initial_cluster;
 
@@ -148,9 +149,9 @@ static int reject_restored_member_mismatch(const struct vxc_founding_inputs *f, 
 }
 
 /* Decides whether an --initial-cluster that differs from the stored members is an error. */
-static int check_differing_initial_cluster(const struct vxc_founding_inputs *f,
-                                           const struct vxc_configuration *listed,
-                                           struct vxc_error *err)
+[[nodiscard]] static int check_differing_initial_cluster(const struct vxc_founding_inputs *f,
+                                                         const struct vxc_configuration *listed,
+                                                         struct vxc_error *err)
 {
     char stored_ids[VXC_MEMBER_IDS_TEXT_SIZE];
     char listed_ids[VXC_MEMBER_IDS_TEXT_SIZE];
@@ -182,8 +183,9 @@ static int check_differing_initial_cluster(const struct vxc_founding_inputs *f,
     return 0;
 }
 
-static int check_options_match_stored_members(const struct vxc_founding_inputs *f,
-                                              struct vxc_founding_plan *plan, struct vxc_error *err)
+[[nodiscard]] static int check_options_match_stored_members(const struct vxc_founding_inputs *f,
+                                                            struct vxc_founding_plan *plan,
+                                                            struct vxc_error *err)
 {
     struct vxc_configuration listed;
 

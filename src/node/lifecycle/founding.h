@@ -60,11 +60,11 @@ bool vxc_founding_options_now_name_peers(const struct vxc_founding_inputs *f);
 bool vxc_founding_must_discard_storage(const struct vxc_founding_inputs *f);
 
 /* VXC_EINVAL: the directory contradicts the options; VXC_EFOREIGN: it contradicts --cluster-id. */
-int vxc_founding_decide(const struct vxc_founding_inputs *f, uint64_t now_s,
-                        struct vxc_founding_plan *plan, struct vxc_error *err);
+[[nodiscard]] int vxc_founding_decide(const struct vxc_founding_inputs *f, uint64_t now_s,
+                                      struct vxc_founding_plan *plan, struct vxc_error *err);
 /* VXC_EFOREIGN: the cluster id differs from --cluster-id. */
-int vxc_founding_check_cluster_id_option(const struct vxc_founding_inputs *f,
-                                         struct vxc_error *err);
+[[nodiscard]] int vxc_founding_check_cluster_id_option(const struct vxc_founding_inputs *f,
+                                                       struct vxc_error *err);
 
 /* Configures whether a replica with an empty directory founds or joins a cluster. *options borrows
  * *initial and *f. */

@@ -278,7 +278,7 @@ static bool free_space(struct vxc_node *n)
 
 /* ---- the installer's steps ---- */
 
-static int write_install_plan(struct vxc_node *n, struct vxc_error *err)
+[[nodiscard]] static int write_install_plan(struct vxc_node *n, struct vxc_error *err)
 {
     const struct vxc_snapshot_metadata *snapshot = vxc_fetch_metadata(n->fetch);
     const bool has_diverged =

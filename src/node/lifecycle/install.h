@@ -16,7 +16,7 @@
 struct vxc_node;
 
 /* Creates node->snapshot_sender and node->fetch. */
-int vxc_node_open_snapshot_transfers(struct vxc_node *node, struct vxc_error *err);
+[[nodiscard]] int vxc_node_open_snapshot_transfers(struct vxc_node *node, struct vxc_error *err);
 /* Call it before closing the replica and the store. */
 void vxc_node_close_snapshot_transfers(struct vxc_node *node);
 
@@ -26,7 +26,7 @@ uint64_t vxc_node_advance_snapshot_transfers(struct vxc_node *node);
 
 /* Handles an unusable state; *err has the reason. If a peer can replace the state, quarantines it
  * and starts the repair. Otherwise returns the code of *err, which is unchanged. */
-int vxc_node_begin_repair(struct vxc_node *node, struct vxc_error *err);
+[[nodiscard]] int vxc_node_begin_repair(struct vxc_node *node, struct vxc_error *err);
 
 /* Hooks of the replica and of the cluster. */
 void vxc_node_on_peer_needs_snapshot(void *node, uint64_t peer);

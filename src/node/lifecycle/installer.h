@@ -93,7 +93,8 @@ enum vxc_lifecycle_state vxc_installer_required_node_state(const struct vxc_inst
 
 /* Decides whether the log survives the installation of a snapshot that ends at `base`.
  * VXC_ECONFLICT: the snapshot must not be installed. */
-int vxc_installer_keeps_log(const struct vxc_log *log, bool has_diverged,
-                            const struct vxc_log_base *base, bool *keeps, struct vxc_error *err);
+[[nodiscard]] int vxc_installer_keeps_log(const struct vxc_log *log, bool has_diverged,
+                                          const struct vxc_log_base *base, bool *keeps,
+                                          struct vxc_error *err);
 
 #endif

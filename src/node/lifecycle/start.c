@@ -30,7 +30,7 @@ static bool is_stop_requested(const struct vxc_node *n)
 
 /* Clients find the port closed until the node can serve them, unless it was opened earlier to
  * listen for peers of an existing cluster. */
-static int serve(struct vxc_node *n, struct vxc_error *err)
+[[nodiscard]] static int serve(struct vxc_node *n, struct vxc_error *err)
 {
     int rv = vxc_node_bind_vote_to_cluster_id(n, err);
 
@@ -49,7 +49,7 @@ static int serve(struct vxc_node *n, struct vxc_error *err)
 
 /* Applies the log and writes the first entries of the term. On a full disk, these entries may fit
  * only after the replayed entries are committed and truncated, however long that takes. */
-static int replay(struct vxc_node *n, uint64_t *wait_ms, struct vxc_error *err)
+[[nodiscard]] static int replay(struct vxc_node *n, uint64_t *wait_ms, struct vxc_error *err)
 {
     struct vxc_log_stats log;
 
@@ -88,7 +88,7 @@ static int replay(struct vxc_node *n, uint64_t *wait_ms, struct vxc_error *err)
 
 /* Startup waits for a sole voter to elect itself. Other nodes need their peers, so they serve
  * immediately. */
-static int start_replica(struct vxc_node *n, struct vxc_error *err)
+[[nodiscard]] static int start_replica(struct vxc_node *n, struct vxc_error *err)
 {
     int rv;
 
@@ -110,7 +110,7 @@ static int start_replica(struct vxc_node *n, struct vxc_error *err)
 
 /* ---- awaiting peers ---- */
 
-static int listen_for_peers(struct vxc_node *n, struct vxc_error *err)
+[[nodiscard]] static int listen_for_peers(struct vxc_node *n, struct vxc_error *err)
 {
     const int rv = vxc_node_open_network(n, err);
 
@@ -123,7 +123,7 @@ static int listen_for_peers(struct vxc_node *n, struct vxc_error *err)
     return rv;
 }
 
-static int await_peers(struct vxc_node *n, uint64_t *wait_ms, struct vxc_error *err)
+[[nodiscard]] static int await_peers(struct vxc_node *n, uint64_t *wait_ms, struct vxc_error *err)
 {
     const uint64_t now_ms = vxc_clock_ms(n->clock);
     const uint64_t gateway_ms = vxc_gateway_turn(n->gateway);
@@ -161,7 +161,7 @@ static void read_founding_files(struct vxc_node *n)
     n->founding.founded_s = vxc_identity_read_founded_alone_at(&n->identity);
 }
 
-static int decide_found_or_join(struct vxc_node *n, struct vxc_error *err)
+[[nodiscard]] static int decide_found_or_join(struct vxc_node *n, struct vxc_error *err)
 {
     const struct vxc_founding_inputs *f = &n->founding;
     struct vxc_founding_plan *plan = &n->start.plan;
@@ -190,7 +190,7 @@ static int decide_found_or_join(struct vxc_node *n, struct vxc_error *err)
 }
 
 /* Completes an installation that a crash has interrupted, and then opens the storage. */
-static int open_storage(struct vxc_node *n, struct vxc_error *err)
+[[nodiscard]] static int open_storage(struct vxc_node *n, struct vxc_error *err)
 {
     bool installed = false;
     int rv = vxc_install_finish(n->identity.path, n->options.node_id, NULL, &installed, err);
@@ -206,7 +206,7 @@ static int open_storage(struct vxc_node *n, struct vxc_error *err)
     return rv;
 }
 
-static int recover(struct vxc_node *n, struct vxc_error *err)
+[[nodiscard]] static int recover(struct vxc_node *n, struct vxc_error *err)
 {
     uint32_t random; /* distinguishes copies of the directory with the same start count */
     int rv = vxc_clock_file_open(&n->identity, n->loop, &n->clock_file, err);
@@ -237,7 +237,7 @@ static int recover(struct vxc_node *n, struct vxc_error *err)
 
 /* ---- opening ---- */
 
-static int discard_cluster_if_unused(struct vxc_node *n, struct vxc_error *err)
+[[nodiscard]] static int discard_cluster_if_unused(struct vxc_node *n, struct vxc_error *err)
 {
     read_founding_files(n);
     return vxc_founding_options_now_name_peers(&n->founding) && vxc_node_is_unused(n)
@@ -245,7 +245,7 @@ static int discard_cluster_if_unused(struct vxc_node *n, struct vxc_error *err)
                : 0;
 }
 
-static int open_directory(struct vxc_node *n, struct vxc_error *err)
+[[nodiscard]] static int open_directory(struct vxc_node *n, struct vxc_error *err)
 {
     int rv = vxc_identity_lock(n->options.data, &n->identity, err);
 
@@ -256,7 +256,7 @@ static int open_directory(struct vxc_node *n, struct vxc_error *err)
     return rv != 0 ? rv : vxc_node_determine_id(n, err);
 }
 
-static int check_startup_prerequisites(struct vxc_node *n, struct vxc_error *err)
+[[nodiscard]] static int check_startup_prerequisites(struct vxc_node *n, struct vxc_error *err)
 {
     int rv = vxc_config_check_own_address(&n->options, &n->founding.spec, err);
 
@@ -300,7 +300,8 @@ static void explain_corruption(struct vxc_node *n, struct vxc_error *err)
     }
 }
 
-static int run_current_startup_state(struct vxc_node *n, uint64_t *wait_ms, struct vxc_error *err)
+[[nodiscard]] static int run_current_startup_state(struct vxc_node *n, uint64_t *wait_ms,
+                                                   struct vxc_error *err)
 {
     switch (atomic_load(&n->state)) {
     case VXC_STATE_AWAITING_ADDRESS:

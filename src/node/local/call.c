@@ -7,8 +7,8 @@
 #include <limits.h>
 #include <poll.h>
 
-static int validate_call(struct vxc_node *n, const struct vxc_request *request,
-                         struct vxc_error *err)
+[[nodiscard]] static int validate_call(struct vxc_node *n, const struct vxc_request *request,
+                                       struct vxc_error *err)
 {
     if (n == NULL || request == NULL) {
         return vxc_error_set(err, VXC_EINVAL, "the %s is NULL", n == NULL ? "node" : "request");
@@ -56,9 +56,9 @@ static bool wait_or_run_node_loop(struct vxc_node *n, struct vxc_local_client *c
 }
 
 /* Sets *reply to the response or the connection's error. A returned error overrides *reply. */
-static int send_and_wait(struct vxc_node *n, struct vxc_local_client *client,
-                         const struct vxc_request *request, uint32_t max_staleness_ms,
-                         struct vxc_reply *reply, struct vxc_error *err)
+[[nodiscard]] static int send_and_wait(struct vxc_node *n, struct vxc_local_client *client,
+                                       const struct vxc_request *request, uint32_t max_staleness_ms,
+                                       struct vxc_reply *reply, struct vxc_error *err)
 {
     const int64_t timeout_ms = request->timeout_ms == 0 ? VXC_NODE_CALL_MS : request->timeout_ms;
     const bool is_write = !vxc_operation_is_read(request->operation);

@@ -30,14 +30,15 @@ struct vxc_connection_principal {
 
 /* Opens an embedded connection, from any thread. Only the driver accesses the listener, until the
  * connection closes. VXC_EINVAL, VXC_ENOMEM, VXC_ECLOSED: the mailbox is closed. */
-int vxc_connection_open(struct vxc_mailbox *mailbox, struct vxc_listener *listener,
-                        const struct vxc_connection_options *options,
-                        const struct vxc_connection_principal *principal,
-                        struct vxc_connection **connection, struct vxc_error *err);
+[[nodiscard]] int vxc_connection_open(struct vxc_mailbox *mailbox, struct vxc_listener *listener,
+                                      const struct vxc_connection_options *options,
+                                      const struct vxc_connection_principal *principal,
+                                      struct vxc_connection **connection, struct vxc_error *err);
 
 /* Like vxc_node_connect(), but on behalf of `principal`. */
-int vxc_node_connect_for(struct vxc_node *node, const struct vxc_connection_options *options,
-                         const struct vxc_connection_principal *principal,
-                         struct vxc_connection **connection, struct vxc_error *err);
+[[nodiscard]] int vxc_node_connect_for(struct vxc_node *node,
+                                       const struct vxc_connection_options *options,
+                                       const struct vxc_connection_principal *principal,
+                                       struct vxc_connection **connection, struct vxc_error *err);
 
 #endif

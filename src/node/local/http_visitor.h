@@ -22,9 +22,10 @@ struct vxc_http_visitor_identity {
 /* Uses this node's own state, so it needs no primary, and waits for at most
  * VXC_STATUS_PROBE_TIMEOUT_MS. The visitor must have a certificate or a token. VXC_EDENIED:
  * authentication failed, which is in the audit log; any other error: the node could not decide. */
-int vxc_http_visitor_authenticate(struct vxc_node *node, const struct vxc_http_visitor *visitor,
-                                  struct vxc_http_visitor_identity *identity,
-                                  struct vxc_error *err);
+[[nodiscard]] int vxc_http_visitor_authenticate(struct vxc_node *node,
+                                                const struct vxc_http_visitor *visitor,
+                                                struct vxc_http_visitor_identity *identity,
+                                                struct vxc_error *err);
 
 /* Queues a denial for the audit log. Everything is copied. */
 void vxc_http_visitor_audit_denial(struct vxc_node *node, const struct vxc_http_denial *denial);

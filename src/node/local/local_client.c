@@ -175,7 +175,8 @@ static uint32_t next_id(struct vxc_local_client *c)
 }
 
 /* A request that could not be encoded gets that error as its reply. */
-static int add_slot(struct vxc_local_client *c, int operation, int code, const char *text)
+[[nodiscard]] static int add_slot(struct vxc_local_client *c, int operation, int code,
+                                  const char *text)
 {
     struct request_slot *slot = &c->slots[c->count];
 
@@ -191,7 +192,8 @@ static int add_slot(struct vxc_local_client *c, int operation, int code, const c
     return (int)(slot - c->slots);
 }
 
-static int add_request(struct vxc_local_client *c, const struct vxc_request *request, bool is_stale)
+[[nodiscard]] static int add_request(struct vxc_local_client *c, const struct vxc_request *request,
+                                     bool is_stale)
 {
     const uint8_t stale =
         is_stale && vxc_operation_is_read(request->operation) ? VXC_FRAME_STALE : 0;
@@ -223,7 +225,7 @@ int vxc_local_client_add(struct vxc_local_client *c, const struct vxc_request *r
     return add_request(c, request, (request->flags & VXC_REQUEST_STALE) != 0);
 }
 
-static int add_hello(struct vxc_local_client *c, struct vxc_msg_hello hello)
+[[nodiscard]] static int add_hello(struct vxc_local_client *c, struct vxc_msg_hello hello)
 {
     struct vxc_message m = {.kind = VXC_KIND_HELLO, .hello = hello};
     const uint32_t id = next_id(c);

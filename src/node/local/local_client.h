@@ -30,17 +30,20 @@ void vxc_local_client_close(struct vxc_local_client *client);
 /* ---- adding to the batch: each returns the request's number, or -1 if the batch is full ---- */
 
 /* Adds a request. Reads are served from the node's local state, whatever its role. */
-int vxc_local_client_add_stale_ok(struct vxc_local_client *client,
-                                  const struct vxc_request *request);
+[[nodiscard]] int vxc_local_client_add_stale_ok(struct vxc_local_client *client,
+                                                const struct vxc_request *request);
 /* Adds a request. Reads are linearizable, unless the request has VXC_REQUEST_STALE. */
-int vxc_local_client_add(struct vxc_local_client *client, const struct vxc_request *request);
+[[nodiscard]] int vxc_local_client_add(struct vxc_local_client *client,
+                                       const struct vxc_request *request);
 /* Sets the namespace and the token (size 0: the same user as before) of later requests. The reply
  * has the user as `value` and the user's permissions (a mask of VXC_LEVEL_BIT) as `number`, or
  * VXC_EDENIED and the reason if authentication failed. */
-int vxc_local_client_add_hello(struct vxc_local_client *client, struct vxc_bytes token,
-                               struct vxc_bytes namespace_name);
+[[nodiscard]] int vxc_local_client_add_hello(struct vxc_local_client *client,
+                                             struct vxc_bytes token,
+                                             struct vxc_bytes namespace_name);
 /* Sets the staleness limit of later stale reads. */
-int vxc_local_client_limit_staleness(struct vxc_local_client *client, uint32_t max_staleness_ms);
+[[nodiscard]] int vxc_local_client_limit_staleness(struct vxc_local_client *client,
+                                                   uint32_t max_staleness_ms);
 
 /* ---- replies ---- */
 
@@ -58,7 +61,7 @@ bool vxc_local_client_take_reply(struct vxc_local_client *client, int number,
 
 /* For one request at a time: waits as long as a cluster needs to elect a primary, and returns the
  * reply's code. The next request starts a new batch and frees the reply. `reply` may be NULL. */
-int vxc_local_client_await(struct vxc_local_client *client, int number,
-                           const struct vxc_reply **reply, struct vxc_error *err);
+[[nodiscard]] int vxc_local_client_await(struct vxc_local_client *client, int number,
+                                         const struct vxc_reply **reply, struct vxc_error *err);
 
 #endif

@@ -128,8 +128,8 @@ static void handle_call(struct vxc_mailbox_message *message)
     (void)pthread_mutex_unlock(&m->lock);
 }
 
-static int await_locked(struct vxc_mailbox *m, struct vxc_mailbox_call *call, uint64_t timeout_ms,
-                        struct vxc_error *err)
+[[nodiscard]] static int await_locked(struct vxc_mailbox *m, struct vxc_mailbox_call *call,
+                                      uint64_t timeout_ms, struct vxc_error *err)
 {
     uint64_t awaited, posted_ms, deadline_ms;
 

@@ -54,8 +54,8 @@ void vxc_mailbox_call(struct vxc_mailbox *mailbox, void (*work)(void *data), voi
  * (UINT64_MAX = none) counts from the posting, so once it has expired, all callers fail immediately
  * until the loop responds. VXC_ETIMEOUT; VXC_ECLOSED: the mailbox is closed or the call canceled.
  * Any thread but the driver may call. */
-int vxc_mailbox_await(struct vxc_mailbox *mailbox, struct vxc_mailbox_call *call,
-                      uint64_t timeout_ms, struct vxc_error *err);
+[[nodiscard]] int vxc_mailbox_await(struct vxc_mailbox *mailbox, struct vxc_mailbox_call *call,
+                                    uint64_t timeout_ms, struct vxc_error *err);
 /* Fails all current and future waits for the call. Its work still runs if it is pending. */
 void vxc_mailbox_cancel(struct vxc_mailbox *mailbox, struct vxc_mailbox_call *call);
 

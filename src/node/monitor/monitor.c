@@ -13,13 +13,13 @@
  * runs out. */
 enum { REPORT_RESERVE = 4 * 1024, METRICS_RESERVE = 64 * 1024 };
 
-static int reserve(struct vxc_buffer *out, size_t size, struct vxc_error *err)
+[[nodiscard]] static int reserve(struct vxc_buffer *out, size_t size, struct vxc_error *err)
 {
     return vxc_buffer_reserve(out, size) == 0 ? 0 : vxc_error_set(err, VXC_ENOMEM, "out of memory");
 }
 
 /* Transfers the buffer to the caller as a string. */
-static int detach_string(struct vxc_buffer *out, char **text, struct vxc_error *err)
+[[nodiscard]] static int detach_string(struct vxc_buffer *out, char **text, struct vxc_error *err)
 {
     if (vxc_buffer_put_u8(out, '\0') != 0) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory");
@@ -37,7 +37,7 @@ void vxc_node_free_text(char *text)
 /* ---- readiness ---- */
 
 /* Turns a list of names into one bit per row of vxc_checks. */
-static int parse_excluded(const char *list, uint32_t *excluded, struct vxc_error *err)
+[[nodiscard]] static int parse_excluded(const char *list, uint32_t *excluded, struct vxc_error *err)
 {
     for (const char *at = list; at != NULL && *at != '\0'; at += *at == ',') {
         const size_t size = strcspn(at, ",");
@@ -60,9 +60,9 @@ static int parse_excluded(const char *list, uint32_t *excluded, struct vxc_error
 }
 
 /* Runs the checks, or sets *why to the reason why the node has no status. */
-static int run_checks(struct vxc_node *n, enum vxc_readiness_format format,
-                      struct check_selection selection, struct vxc_buffer *checks,
-                      struct vxc_error *why)
+[[nodiscard]] static int run_checks(struct vxc_node *n, enum vxc_readiness_format format,
+                                    struct check_selection selection, struct vxc_buffer *checks,
+                                    struct vxc_error *why)
 {
     struct vxc_buffer status = {0};
     char first[CHECK_WHY_SIZE];

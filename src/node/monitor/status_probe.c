@@ -45,8 +45,8 @@ static void build_on_this_thread(struct vxc_status_probe *p, struct vxc_buffer *
 }
 
 /* The caller holds the lock. */
-static int request_from_driver(struct vxc_status_probe *p, struct vxc_buffer *status,
-                               double *delay_s, struct vxc_error *err)
+[[nodiscard]] static int request_from_driver(struct vxc_status_probe *p, struct vxc_buffer *status,
+                                             double *delay_s, struct vxc_error *err)
 {
     int rv = 0;
 

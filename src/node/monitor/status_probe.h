@@ -53,7 +53,7 @@ bool vxc_node_describe_start(struct vxc_node *node, char *text, size_t size);
 /* Replaces the contents of *status with the status as JSON. *delay_s is how long the loop took to
  * respond. VXC_ETIMEOUT: the loop hangs; VXC_ECLOSED: the node has stopped; VXC_EINVAL: it was not
  * started; VXC_ENOMEM. */
-int vxc_node_probe_status(struct vxc_node *node, struct vxc_buffer *status, double *delay_s,
-                          struct vxc_error *err);
+[[nodiscard]] int vxc_node_probe_status(struct vxc_node *node, struct vxc_buffer *status,
+                                        double *delay_s, struct vxc_error *err);
 
 #endif

@@ -61,7 +61,7 @@ constexpr uint64_t MAP_SIZE_GVISOR = 16ull * 1024 * VXC_MIB;
 
 /* Runs run(data) in a helper process that shares memory and descriptors, and waits for it. Returns
  * its result (0 to 127), or -1 with errno. */
-static int run_in_helper_process(int (*run)(void *data), void *data)
+[[nodiscard]] static int run_in_helper_process(int (*run)(void *data), void *data)
 {
     char *stack = vxc_aligned_malloc(64, HELPER_STACK_SIZE);
     sigset_t all;
@@ -92,7 +92,7 @@ struct env_creation {
     int rc;
 };
 
-static int create_in_this_process(void *data)
+[[nodiscard]] static int create_in_this_process(void *data)
 {
     struct env_creation *c = data;
 
@@ -102,7 +102,7 @@ static int create_in_this_process(void *data)
 }
 
 /* `taken` is the number of process ids that earlier attempts found in use in the lock file. */
-static int create_env(unsigned flags, int taken, struct env_creation *c)
+[[nodiscard]] static int create_env(unsigned flags, int taken, struct env_creation *c)
 {
     if (HAS_SETPID && (flags & MDB_RDONLY) == 0) {
         c->pid = WRITER_ID_MIN + taken;
@@ -153,7 +153,7 @@ static bool close_env(MDB_env *env, int pid)
 }
 
 /* Opens lock.mdb and stores it as the environment's user context. */
-static int open_lock_file(MDB_env *env, const char *path, unsigned flags)
+[[nodiscard]] static int open_lock_file(MDB_env *env, const char *path, unsigned flags)
 {
     struct vxc_lmdb_lock *lock;
     const int rc = vxc_lmdb_lock_open(path, (flags & MDB_RDONLY) != 0, &lock);
@@ -253,7 +253,7 @@ uint64_t vxc_lmdb_last_txnid(MDB_env *env)
  * it for a state that has been replaced since (store/compact.c). It is behind if a reader created
  * it while the writer used a deleted one, and the next commit would then overwrite earlier ones. It
  * is also briefly behind during a commit, while the writer mutex is held. */
-static int check_lock_file_is_current(MDB_env *env, bool is_writer)
+[[nodiscard]] static int check_lock_file_is_current(MDB_env *env, bool is_writer)
 {
     const uint64_t before = vxc_lmdb_last_txnid(env);
     const bool idle = vxc_lmdb_lock_holder(vxc_lmdb_lock_of(env), VXC_LMDB_WRITER_MUTEX) == 0;
@@ -273,7 +273,7 @@ static int check_lock_file_is_current(MDB_env *env, bool is_writer)
 
 /* Registers `pid` in the lock file: LMDB's first read locks the byte at that offset. Returns EAGAIN
  * if another process uses the same id. */
-static int register_reader_pid(MDB_env *env, pid_t pid, bool is_writer)
+[[nodiscard]] static int register_reader_pid(MDB_env *env, pid_t pid, bool is_writer)
 {
     int rc;
 
@@ -285,8 +285,8 @@ static int register_reader_pid(MDB_env *env, pid_t pid, bool is_writer)
     return rc == EACCES ? EAGAIN : rc; /* fcntl() may return either */
 }
 
-static int try_open_env(const char *path, unsigned flags, uint64_t map_size, int ids_taken,
-                        MDB_env **env, int *pid)
+[[nodiscard]] static int try_open_env(const char *path, unsigned flags, uint64_t map_size,
+                                      int ids_taken, MDB_env **env, int *pid)
 {
     struct env_creation c = {0};
     int rc = create_env(flags, ids_taken, &c);

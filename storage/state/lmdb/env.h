@@ -11,7 +11,8 @@
 
 /* Opens the environment in the directory `path`, with a map of at most `map_size` bytes. *pid is
  * the process id under which it appears in the reader table. */
-int vxc_lmdb_open(const char *path, unsigned flags, uint64_t map_size, MDB_env **env, int *pid);
+[[nodiscard]] int vxc_lmdb_open(const char *path, unsigned flags, uint64_t map_size, MDB_env **env,
+                                int *pid);
 void vxc_lmdb_close(MDB_env *env, int pid);
 
 /* Returns NULL if the environment was opened with MDB_NOLOCK. */
@@ -20,7 +21,7 @@ const struct vxc_lmdb_lock *vxc_lmdb_lock_of(MDB_env *env);
 uint64_t vxc_lmdb_last_txnid(MDB_env *env);
 
 /* mdb_txn_begin() that returns VXC_LMDB_LOCK_HELD rather than wait indefinitely. */
-int vxc_lmdb_begin(MDB_env *env, unsigned flags, MDB_txn **txn);
+[[nodiscard]] int vxc_lmdb_begin(MDB_env *env, unsigned flags, MDB_txn **txn);
 /* Frees the reader slots of dead processes, unless the table is locked. */
 void vxc_lmdb_clear_dead_readers(MDB_env *env);
 

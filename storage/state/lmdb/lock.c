@@ -74,7 +74,8 @@ static bool sleep_unless_timed_out(int *left_ms)
     return true;
 }
 
-static int await_mutex(const struct vxc_lmdb_lock *lock, enum vxc_lmdb_mutex mutex, int wait_ms)
+[[nodiscard]] static int await_mutex(const struct vxc_lmdb_lock *lock, enum vxc_lmdb_mutex mutex,
+                                     int wait_ms)
 {
     while (vxc_lmdb_lock_holder(lock, mutex) != 0) {
         if (!sleep_unless_timed_out(&wait_ms)) {
@@ -143,7 +144,7 @@ static bool lock_first_byte(int fd, short type)
 /* An incompatible lock file is unlocked and tried again, because the programs that use it may be
  * about to exit. LMDB 0.9.31 makes it incompatible by destroying its mutexes on close (see
  * vxc_lmdb_lock_preserve_mutexes()). */
-static int acquire_file_lock(const struct vxc_lmdb_lock *lock, int wait_ms)
+[[nodiscard]] static int acquire_file_lock(const struct vxc_lmdb_lock *lock, int wait_ms)
 {
     int rc = VXC_LMDB_LOCK_HELD;
 

@@ -25,7 +25,7 @@ struct vxc_lmdb_lock;
 
 /* Makes sure that mdb_env_open() can use the lock file in the directory `path` without blocking.
  * A writer replaces a file that is unusable, unless another program may be writing. */
-int vxc_lmdb_lock_open(const char *path, bool read_only, struct vxc_lmdb_lock **lock);
+[[nodiscard]] int vxc_lmdb_lock_open(const char *path, bool read_only, struct vxc_lmdb_lock **lock);
 /* Call before mdb_env_close(), to keep it from getting the exclusive file lock. With that lock,
  * LMDB 0.9.31 destroys the mutexes, which a waiting program then uses (ITS#10095). `lock` may be
  * NULL. */
@@ -43,7 +43,8 @@ uint64_t vxc_lmdb_lock_txnid(const struct vxc_lmdb_lock *lock);
  * `lock` is NULL. Thread-safe. The environment must be open. */
 int vxc_lmdb_lock_holder(const struct vxc_lmdb_lock *lock, enum vxc_lmdb_mutex mutex);
 /* Waits up to two seconds for the mutex to be free. Returns 0 or VXC_LMDB_LOCK_HELD. */
-int vxc_lmdb_lock_await_mutex(const struct vxc_lmdb_lock *lock, enum vxc_lmdb_mutex mutex);
+[[nodiscard]] int vxc_lmdb_lock_await_mutex(const struct vxc_lmdb_lock *lock,
+                                            enum vxc_lmdb_mutex mutex);
 
 /* Translates a process id from the reader table to this PID namespace; 0 = not visible. */
 int vxc_lmdb_lock_translate_reader_pid(const char *path, int pid);

@@ -82,8 +82,9 @@ static uint64_t page_checksum(const struct vxc_pages_copy *copy, uint64_t number
                                                vxc_slice(page + upper, size - upper));
 }
 
-static int record_page(struct vxc_pages_copy *copy, uint64_t number, const uint8_t *page,
-                       enum page_role role, uint64_t detail, struct vxc_error *err)
+[[nodiscard]] static int record_page(struct vxc_pages_copy *copy, uint64_t number,
+                                     const uint8_t *page, enum page_role role, uint64_t detail,
+                                     struct vxc_error *err)
 {
     const uint64_t bytes = ++copy->page_count * copy->meta.page_size;
 

@@ -34,30 +34,32 @@ struct vxc_pages_copy {
 };
 
 /* VXC_ENOMEM, VXC_ETOOBIG, VXC_ECORRUPT. */
-int vxc_pages_copy_init(struct vxc_pages_copy *copy, const char *path,
-                        const struct vxc_pages_meta *meta, struct vxc_pages_progress progress,
-                        struct vxc_error *err);
+[[nodiscard]] int vxc_pages_copy_init(struct vxc_pages_copy *copy, const char *path,
+                                      const struct vxc_pages_meta *meta,
+                                      struct vxc_pages_progress progress, struct vxc_error *err);
 /* The first copied page of the source in [first, end), or `end`. */
 uint64_t vxc_pages_copy_next_live_page(const struct vxc_pages_copy *copy, uint64_t first,
                                        uint64_t end);
 /* Converts the source's page `number` into the next page of the copy. VXC_ECORRUPT, at the latest
  * for the last page, if any page differs from what the walk has read. */
-int vxc_pages_copy_page(struct vxc_pages_copy *copy, uint64_t number, const uint8_t *from,
-                        uint8_t *to, struct vxc_error *err);
+[[nodiscard]] int vxc_pages_copy_page(struct vxc_pages_copy *copy, uint64_t number,
+                                      const uint8_t *from, uint8_t *to, struct vxc_error *err);
 /* Accepts a copy that is all zeros. */
 void vxc_pages_copy_deinit(struct vxc_pages_copy *copy);
 
 /* Hooks for vxc_pages_walk(), which records each live page after checking it. They fail only if the
  * progress callback does. */
 void vxc_pages_copy_begin_walk(struct vxc_pages_copy *copy);
-int vxc_pages_copy_record_branch(struct vxc_pages_copy *copy, uint64_t number, const uint8_t *page,
-                                 struct vxc_error *err);
+[[nodiscard]] int vxc_pages_copy_record_branch(struct vxc_pages_copy *copy, uint64_t number,
+                                               const uint8_t *page, struct vxc_error *err);
 /* `separator` is the lower bound of the leaf's keys. */
-int vxc_pages_copy_record_leaf(struct vxc_pages_copy *copy, uint64_t number, const uint8_t *page,
-                               struct vxc_slice separator, struct vxc_error *err);
+[[nodiscard]] int vxc_pages_copy_record_leaf(struct vxc_pages_copy *copy, uint64_t number,
+                                             const uint8_t *page, struct vxc_slice separator,
+                                             struct vxc_error *err);
 /* Records all overflow pages of a value of `size` bytes. */
-int vxc_pages_copy_record_overflow(struct vxc_pages_copy *copy, uint64_t first, const uint8_t *page,
-                                   uint32_t size, struct vxc_error *err);
+[[nodiscard]] int vxc_pages_copy_record_overflow(struct vxc_pages_copy *copy, uint64_t first,
+                                                 const uint8_t *page, uint32_t size,
+                                                 struct vxc_error *err);
 void vxc_pages_copy_end_walk(struct vxc_pages_copy *copy);
 
 #endif

@@ -68,8 +68,8 @@ static inline void write_tree(const struct vxc_pages_tree *tree, uint8_t *p)
 
 /* The file may be shorter than last_page, but only by free pages, each of which takes 8 bytes of
  * the free list. */
-static inline int check_file_size(const char *path, const struct vxc_pages_meta *meta,
-                                  struct vxc_error *err)
+[[nodiscard]] static inline int check_file_size(const char *path, const struct vxc_pages_meta *meta,
+                                                struct vxc_error *err)
 {
     if (meta->last_page > meta->file_size / meta->page_size + meta->file_size / 8) {
         return vxc_error_set(err, VXC_ECORRUPT,

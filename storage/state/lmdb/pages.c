@@ -32,8 +32,8 @@ uint64_t vxc_pages_overflow_count(uint64_t page_size, uint64_t size)
 
 /* ---- meta pages ---- */
 
-static int check_meta(const uint8_t *page, uint64_t number, uint64_t page_size, const char *path,
-                      struct vxc_error *err)
+[[nodiscard]] static int check_meta(const uint8_t *page, uint64_t number, uint64_t page_size,
+                                    const char *path, struct vxc_error *err)
 {
     uint64_t at = number * page_size;
     uint64_t txnid = vxc_load_u64(page + META_TXNID_AT);
@@ -59,8 +59,8 @@ static int check_meta(const uint8_t *page, uint64_t number, uint64_t page_size, 
     return 0;
 }
 
-static int read_at(int fd, uint64_t at, uint8_t *out, size_t size, const char *path,
-                   struct vxc_error *err)
+[[nodiscard]] static int read_at(int fd, uint64_t at, uint8_t *out, size_t size, const char *path,
+                                 struct vxc_error *err)
 {
     ssize_t got = pread(fd, out, size, (off_t)at);
 
@@ -77,8 +77,8 @@ static int read_at(int fd, uint64_t at, uint8_t *out, size_t size, const char *p
 }
 
 /* Reads the page size from the first meta page. check_meta() detects a plausible but wrong one. */
-static int read_page_size(const uint8_t *page, const char *path, uint64_t *page_size,
-                          struct vxc_error *err)
+[[nodiscard]] static int read_page_size(const uint8_t *page, const char *path, uint64_t *page_size,
+                                        struct vxc_error *err)
 {
     uint64_t size = vxc_load_u32(page + META_TREES_AT);
 
@@ -92,8 +92,9 @@ static int read_page_size(const uint8_t *page, const char *path, uint64_t *page_
     return 0;
 }
 
-static int read_meta_pages(int fd, const char *path, uint8_t pages[META_PAGES][META_SIZE],
-                           uint64_t *page_size, struct vxc_error *err)
+[[nodiscard]] static int read_meta_pages(int fd, const char *path,
+                                         uint8_t pages[META_PAGES][META_SIZE], uint64_t *page_size,
+                                         struct vxc_error *err)
 {
     int rv = read_at(fd, 0, pages[0], META_SIZE, path, err);
 
@@ -110,8 +111,9 @@ static int read_meta_pages(int fd, const char *path, uint8_t pages[META_PAGES][M
 }
 
 /* A read can overlap a commit and return parts of two versions of a meta page. */
-static int read_stable_meta_pages(int fd, const char *path, uint8_t pages[META_PAGES][META_SIZE],
-                                  uint64_t *page_size, struct vxc_error *err)
+[[nodiscard]] static int read_stable_meta_pages(int fd, const char *path,
+                                                uint8_t pages[META_PAGES][META_SIZE],
+                                                uint64_t *page_size, struct vxc_error *err)
 {
     uint8_t before[META_PAGES][META_SIZE];
     int rv = read_meta_pages(fd, path, pages, page_size, err);
@@ -211,19 +213,20 @@ struct key_bounds {
     struct vxc_slice lower, upper;
 };
 
-static int out_of_memory(struct file_walk *w)
+[[nodiscard]] static int out_of_memory(struct file_walk *w)
 {
     return vxc_error_set(w->err, VXC_ENOMEM, "out of memory");
 }
 
-static int page_corrupt(struct file_walk *w, uint64_t page, const char *what)
+[[nodiscard]] static int page_corrupt(struct file_walk *w, uint64_t page, const char *what)
 {
     return vxc_error_set(w->err, VXC_ECORRUPT, "%s: offset %" PRIu64 " (page %" PRIu64 "): %s",
                          w->path, page * w->meta->page_size, page, what);
 }
 
 /* Records `count` pages as seen; seeing one twice is corruption. `from` is the referring page. */
-static int record_pages_seen(struct file_walk *w, uint64_t first, uint64_t count, uint64_t from)
+[[nodiscard]] static int record_pages_seen(struct file_walk *w, uint64_t first, uint64_t count,
+                                           uint64_t from)
 {
     if (first < META_PAGES || first > w->meta->last_page ||
         count > w->meta->last_page + 1 - first) {
@@ -266,7 +269,7 @@ static void prefetch_unqueued_pages(struct file_walk *w, uint64_t first, uint64_
 }
 
 /* Records a page of a tree as seen, without reading it. */
-static int record_tree_page_seen(struct file_walk *w, uint64_t number, uint64_t from)
+[[nodiscard]] static int record_tree_page_seen(struct file_walk *w, uint64_t number, uint64_t from)
 {
     const int rv = record_pages_seen(w, number, 1, from);
 
@@ -274,8 +277,9 @@ static int record_tree_page_seen(struct file_walk *w, uint64_t number, uint64_t 
                                          : rv;
 }
 
-static int read_and_check_page(struct file_walk *w, const struct tree_walk *t, uint64_t number,
-                               unsigned expected, const uint8_t **page)
+[[nodiscard]] static int read_and_check_page(struct file_walk *w, const struct tree_walk *t,
+                                             uint64_t number, unsigned expected,
+                                             const uint8_t **page)
 {
     /* LMDB tolerates a branch with one child only in the free tree (ITS#8336). */
     const unsigned count_min = expected == PAGE_BRANCH && t->kind != KIND_FREE ? 2 : 1;
@@ -300,8 +304,8 @@ static bool is_tree_copied(const struct file_walk *w, const struct tree_walk *t)
     return w->visitor->copy != NULL && t->kind != KIND_FREE;
 }
 
-static int read_and_check_branch(struct file_walk *w, const struct tree_walk *t, uint64_t number,
-                                 const uint8_t **page)
+[[nodiscard]] static int read_and_check_branch(struct file_walk *w, const struct tree_walk *t,
+                                               uint64_t number, const uint8_t **page)
 {
     const int rv = read_and_check_page(w, t, number, PAGE_BRANCH, page);
 
@@ -343,8 +347,8 @@ static struct vxc_slice key_from_note(const uint8_t *note)
 
 /* ---- rows ---- */
 
-static int check_overflow_pages(struct file_walk *w, uint64_t first, uint32_t size,
-                                struct vxc_slice *value)
+[[nodiscard]] static int check_overflow_pages(struct file_walk *w, uint64_t first, uint32_t size,
+                                              struct vxc_slice *value)
 {
     const uint8_t *page = page_at(w, first);
     /* A value that shrinks in the transaction that wrote it keeps all its pages. */
@@ -362,8 +366,8 @@ static int check_overflow_pages(struct file_walk *w, uint64_t first, uint32_t si
     return record_pages_seen(w, first, count, first);
 }
 
-static int visit_free_record(struct file_walk *w, struct vxc_slice key, struct vxc_slice value,
-                             uint64_t number)
+[[nodiscard]] static int visit_free_record(struct file_walk *w, struct vxc_slice key,
+                                           struct vxc_slice value, uint64_t number)
 {
     struct vxc_pages_free_record list;
     uint64_t previous = UINT64_MAX;
@@ -388,8 +392,9 @@ static int visit_free_record(struct file_walk *w, struct vxc_slice key, struct v
 }
 
 /* Visits a record of the main tree: a database's name and tree descriptor. */
-static int visit_database(struct file_walk *w, const uint8_t *node, struct vxc_slice key,
-                          struct vxc_slice value, uint64_t number)
+[[nodiscard]] static int visit_database(struct file_walk *w, const uint8_t *node,
+                                        struct vxc_slice key, struct vxc_slice value,
+                                        uint64_t number)
 {
     struct vxc_pages_tree tree;
 
@@ -414,8 +419,8 @@ static int visit_database(struct file_walk *w, const uint8_t *node, struct vxc_s
     return 0;
 }
 
-static int visit_row(struct file_walk *w, const struct tree_walk *t, struct vxc_slice key,
-                     struct vxc_slice value, uint64_t number)
+[[nodiscard]] static int visit_row(struct file_walk *w, const struct tree_walk *t,
+                                   struct vxc_slice key, struct vxc_slice value, uint64_t number)
 {
     if (t->kind == KIND_FREE) {
         return visit_free_record(w, key, value, number);
@@ -427,8 +432,8 @@ static int visit_row(struct file_walk *w, const struct tree_walk *t, struct vxc_
     return 0;
 }
 
-static int visit_overflow(struct file_walk *w, const struct tree_walk *t, struct vxc_slice key,
-                          uint64_t first, uint32_t size)
+[[nodiscard]] static int visit_overflow(struct file_walk *w, const struct tree_walk *t,
+                                        struct vxc_slice key, uint64_t first, uint32_t size)
 {
     struct vxc_slice value = {0};
     int rv = check_overflow_pages(w, first, size, &value);
@@ -450,8 +455,8 @@ static int on_overflow(void *data, uint64_t first, const uint8_t *note)
 
 /* Visits a row of leaf `number` whose value is in overflow pages, or queues it to be visited in
  * file order. */
-static int visit_or_queue_overflow(struct file_walk *w, const struct tree_walk *t,
-                                   const uint8_t *node, uint64_t number)
+[[nodiscard]] static int visit_or_queue_overflow(struct file_walk *w, const struct tree_walk *t,
+                                                 const uint8_t *node, uint64_t number)
 {
     const struct vxc_slice key = node_key(node);
     const uint32_t size = vxc_load_u32(node);
@@ -481,8 +486,8 @@ static int visit_or_queue_overflow(struct file_walk *w, const struct tree_walk *
                : 0;
 }
 
-static int visit_leaf_node(struct file_walk *w, const struct tree_walk *t, const uint8_t *node,
-                           uint64_t number)
+[[nodiscard]] static int visit_leaf_node(struct file_walk *w, const struct tree_walk *t,
+                                         const uint8_t *node, uint64_t number)
 {
     const struct vxc_slice key = node_key(node);
     const struct vxc_slice inline_value =
@@ -504,8 +509,8 @@ static int visit_leaf_node(struct file_walk *w, const struct tree_walk *t, const
 /* ---- leaves ---- */
 
 /* Adjacent leaves share a bound, so this also verifies the key order across leaves. */
-static int visit_leaf(struct file_walk *w, struct tree_walk *t, uint64_t number,
-                      struct key_bounds bounds)
+[[nodiscard]] static int visit_leaf(struct file_walk *w, struct tree_walk *t, uint64_t number,
+                                    struct key_bounds bounds)
 {
     struct vxc_slice previous = {0};
     const uint8_t *page = NULL;
@@ -548,8 +553,8 @@ static int on_leaf(void *data, uint64_t number, const uint8_t *note)
 
 /* Visits a leaf, or queues it. Its lower bound is usually already in the notes, as the previous
  * leaf's upper bound. */
-static int visit_or_queue_leaf(struct file_walk *w, struct tree_walk *t, uint64_t number,
-                               struct key_bounds bounds)
+[[nodiscard]] static int visit_or_queue_leaf(struct file_walk *w, struct tree_walk *t,
+                                             uint64_t number, struct key_bounds bounds)
 {
     struct vxc_page_queue *leaves = &w->leaves;
     size_t note_at = leaves->notes.size;
@@ -572,7 +577,7 @@ static int visit_or_queue_leaf(struct file_walk *w, struct tree_walk *t, uint64_
 /* ---- trees ---- */
 
 /* Depth-first walk with an explicit stack of branch pages. All leaves are at the tree's depth. */
-static int walk_tree_depth_first(struct file_walk *w, struct tree_walk *t)
+[[nodiscard]] static int walk_tree_depth_first(struct file_walk *w, struct tree_walk *t)
 {
     struct level {
         const uint8_t *page;
@@ -612,7 +617,7 @@ static int walk_tree_depth_first(struct file_walk *w, struct tree_walk *t)
     return rv;
 }
 
-static int walk_tree(struct file_walk *w, struct tree_walk *t)
+[[nodiscard]] static int walk_tree(struct file_walk *w, struct tree_walk *t)
 {
     const struct vxc_pages_tree *tree = &t->tree;
 
@@ -623,7 +628,7 @@ static int walk_tree(struct file_walk *w, struct tree_walk *t)
     return tree->root == VXC_PAGES_NONE ? 0 : walk_tree_depth_first(w, t);
 }
 
-static int walk_all_trees(struct file_walk *w)
+[[nodiscard]] static int walk_all_trees(struct file_walk *w)
 {
     const uint64_t meta_page = w->meta->txnid & 1;
     int rv;
@@ -667,7 +672,7 @@ static void init_page_queues(struct file_walk *w, struct vxc_mapped_file file)
     w->leaves.file = w->values.file = &w->file;
 }
 
-static int walk_mapped_file(struct file_walk *w)
+[[nodiscard]] static int walk_mapped_file(struct file_walk *w)
 {
     struct vxc_pages_copy *copy = w->visitor->copy;
     int rv;

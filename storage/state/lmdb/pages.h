@@ -59,8 +59,8 @@ uint64_t vxc_pages_overflow_count(uint64_t page_size, uint64_t size);
 
 /* Reads and checks the meta pages of `fd` (`path` is for messages). VXC_ECORRUPT with the offset,
  * VXC_EFOREIGN if it is not an LMDB file, VXC_EVERSION, VXC_EIO. */
-int vxc_pages_read_meta(int fd, const char *path, struct vxc_pages_meta *meta,
-                        struct vxc_error *err);
+[[nodiscard]] int vxc_pages_read_meta(int fd, const char *path, struct vxc_pages_meta *meta,
+                                      struct vxc_error *err);
 
 /* Whether the file contains every page ever allocated. A valid file can be shorter if one
  * transaction allocated and freed its last pages; only a walk can verify that. */
@@ -84,7 +84,8 @@ struct vxc_pages_visitor {
 
 /* Walks all named databases. Maps the file unless `file` has a map of all of it. VXC_ECORRUPT with
  * the offset of the page. */
-int vxc_pages_walk(struct vxc_mapped_file file, const char *path, const struct vxc_pages_meta *meta,
-                   const struct vxc_pages_visitor *visitor, struct vxc_error *err);
+[[nodiscard]] int vxc_pages_walk(struct vxc_mapped_file file, const char *path,
+                                 const struct vxc_pages_meta *meta,
+                                 const struct vxc_pages_visitor *visitor, struct vxc_error *err);
 
 #endif

@@ -10,6 +10,6 @@
 
 /* Writes the modified pages to the file, without a flush, and invalidates the values that were read
  * from the transaction. `database` names any existing database. Returns LMDB codes. */
-int vxc_lmdb_spill(MDB_txn *txn, const char *database);
+[[nodiscard]] int vxc_lmdb_spill(MDB_txn *txn, const char *database);
 
 #endif

@@ -67,9 +67,9 @@ static int add_record_to_free_set(void *data, const struct vxc_pages_free_record
     return 0;
 }
 
-static int walk_free_list(MDB_txn *txn, uint64_t first_txnid, uint64_t final_txnid,
-                          int (*on_record)(void *data, const struct vxc_pages_free_record *list),
-                          void *data)
+[[nodiscard]] static int
+walk_free_list(MDB_txn *txn, uint64_t first_txnid, uint64_t final_txnid,
+               int (*on_record)(void *data, const struct vxc_pages_free_record *list), void *data)
 {
     MDB_val key = {sizeof first_txnid, &first_txnid};
     MDB_val value;

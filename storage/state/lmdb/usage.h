@@ -39,14 +39,15 @@ struct vxc_lmdb_page_run_visitor {
 };
 
 /* Counts the pages in the records from `first_txnid` on. */
-int vxc_lmdb_count_free(MDB_txn *txn, uint64_t first_txnid, uint64_t *count);
+[[nodiscard]] int vxc_lmdb_count_free(MDB_txn *txn, uint64_t first_txnid, uint64_t *count);
 /* Visits the runs of pages in the records from `first_txnid` on. They are not checked against the
  * file size. */
-int vxc_lmdb_visit_free(MDB_txn *txn, uint64_t first_txnid,
-                        struct vxc_lmdb_page_run_visitor visitor);
+[[nodiscard]] int vxc_lmdb_visit_free(MDB_txn *txn, uint64_t first_txnid,
+                                      struct vxc_lmdb_page_run_visitor visitor);
 
 /* Merges the records up to and including `final_txnid`. */
-int vxc_lmdb_free_set_read(MDB_txn *txn, uint64_t final_txnid, struct vxc_lmdb_free_set *set);
+[[nodiscard]] int vxc_lmdb_free_set_read(MDB_txn *txn, uint64_t final_txnid,
+                                         struct vxc_lmdb_free_set *set);
 /* Advances *run, which starts as zeros, to the next run of free pages in the order in which LMDB
  * searches them. False after the last. */
 bool vxc_lmdb_free_set_next(const struct vxc_lmdb_free_set *set, struct vxc_lmdb_page_run *run);

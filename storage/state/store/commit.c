@@ -63,7 +63,8 @@ static struct vxc_store_change change_at(const struct write_transaction *c, size
 /* ---- rows ---- */
 
 /* Moves the cursor to the stored row. While appending, returns MDB_NOTFOUND without a search. */
-static int find_stored_row(struct write_transaction *c, struct vxc_slice key, MDB_val *old)
+[[nodiscard]] static int find_stored_row(struct write_transaction *c, struct vxc_slice key,
+                                         MDB_val *old)
 {
     MDB_val k = to_val(key);
     int rc;
@@ -81,7 +82,7 @@ static int find_stored_row(struct write_transaction *c, struct vxc_slice key, MD
     return rc;
 }
 
-static int spill_if_due(struct write_transaction *c)
+[[nodiscard]] static int spill_if_due(struct write_transaction *c)
 {
     const uint64_t pages = c->pages - c->pages_spilled;
 
@@ -93,8 +94,8 @@ static int spill_if_due(struct write_transaction *c)
 }
 
 /* Writes checksum and body directly into the page. *value points there until the next write. */
-static int put_row(struct write_transaction *c, const struct vxc_store_change *change,
-                   unsigned flags, uint8_t **value)
+[[nodiscard]] static int put_row(struct write_transaction *c, const struct vxc_store_change *change,
+                                 unsigned flags, uint8_t **value)
 {
     MDB_val k = to_val(change->key);
     MDB_val v = {VXC_ROW_CHECKSUM_SIZE + change->value.size, NULL};
@@ -138,8 +139,8 @@ static void count_pages_of_put(struct write_transaction *c, const struct vxc_sto
 }
 
 /* Puts or deletes one row, and replaces its old checksum in *sum with the new one. */
-static int commit_row(struct write_transaction *c, const struct vxc_store_change *change,
-                      uint64_t *sum)
+[[nodiscard]] static int commit_row(struct write_transaction *c,
+                                    const struct vxc_store_change *change, uint64_t *sum)
 {
     MDB_val old = {0, NULL};
     uint8_t *value;
@@ -171,8 +172,9 @@ static int commit_row(struct write_transaction *c, const struct vxc_store_change
 
 /* ---- local rows: meta and garbage ---- */
 
-static int put_node_local_row(struct write_transaction *c, enum vxc_database db,
-                              struct vxc_slice key, struct vxc_slice body, bool counted)
+[[nodiscard]] static int put_node_local_row(struct write_transaction *c, enum vxc_database db,
+                                            struct vxc_slice key, struct vxc_slice body,
+                                            bool counted)
 {
     MDB_val k = to_val(key);
     MDB_val old;
@@ -203,7 +205,8 @@ static int put_node_local_row(struct write_transaction *c, enum vxc_database db,
     return 0;
 }
 
-static int add_garbage(struct write_transaction *c, uint64_t object_id, uint64_t generation)
+[[nodiscard]] static int add_garbage(struct write_transaction *c, uint64_t object_id,
+                                     uint64_t generation)
 {
     uint8_t key[VXC_STORE_GARBAGE_KEY_SIZE];
 
@@ -215,7 +218,7 @@ static int add_garbage(struct write_transaction *c, uint64_t object_id, uint64_t
                               true);
 }
 
-static int write_meta(struct write_transaction *c, const struct vxc_store_meta *meta)
+[[nodiscard]] static int write_meta(struct write_transaction *c, const struct vxc_store_meta *meta)
 {
     uint8_t body[VXC_STORE_COMMIT_SIZE];
     int rc = put_node_local_row(c, VXC_DB_META, vxc_slice_of_string(VXC_STORE_KEY_CONFIGURATION),
@@ -231,8 +234,8 @@ static int write_meta(struct write_transaction *c, const struct vxc_store_meta *
 
 /* ---- objects ---- */
 
-static int find_header(struct write_transaction *c, struct vxc_slice key,
-                       struct object_header *header)
+[[nodiscard]] static int find_header(struct write_transaction *c, struct vxc_slice key,
+                                     struct object_header *header)
 {
     MDB_val old;
     int rc = find_stored_row(c, key, &old);
@@ -257,8 +260,9 @@ static int find_header(struct write_transaction *c, struct vxc_slice key,
     return 0;
 }
 
-static int put_header(struct write_transaction *c, const struct vxc_store_change *change,
-                      unsigned flags, uint64_t digest)
+[[nodiscard]] static int put_header(struct write_transaction *c,
+                                    const struct vxc_store_change *change, unsigned flags,
+                                    uint64_t digest)
 {
     uint8_t *value;
     int rc = put_row(c, change, flags, &value);
@@ -270,7 +274,7 @@ static int put_header(struct write_transaction *c, const struct vxc_store_change
     return rc;
 }
 
-static int delete_header(struct write_transaction *c, struct vxc_slice key)
+[[nodiscard]] static int delete_header(struct write_transaction *c, struct vxc_slice key)
 {
     MDB_val k = to_val(key);
     MDB_val old;
@@ -288,8 +292,9 @@ static bool is_of_same_object(const struct vxc_store_change *change,
 
 /* Writes the elements of the header's generation, starting at change `at`. *end is the position
  * after the object's changes. */
-static int commit_elements(struct write_transaction *c, const struct vxc_store_change *header,
-                           size_t at, uint64_t *digest, size_t *end)
+[[nodiscard]] static int commit_elements(struct write_transaction *c,
+                                         const struct vxc_store_change *header, size_t at,
+                                         uint64_t *digest, size_t *end)
 {
     for (; at < c->changes->count; at++) {
         VXC_UNINITIALIZED struct vxc_row_key buffer;
@@ -315,8 +320,9 @@ static int commit_elements(struct write_transaction *c, const struct vxc_store_c
 
 /* Writes an object's header, which sorts first, and its elements. The header is written last, when
  * the digest is known. A new header is also written first, to keep appending in key order. */
-static int commit_object(struct write_transaction *c, const struct vxc_store_change *change,
-                         size_t at, size_t *end)
+[[nodiscard]] static int commit_object(struct write_transaction *c,
+                                       const struct vxc_store_change *change, size_t at,
+                                       size_t *end)
 {
     struct object_header old;
     bool same_generation;
@@ -389,8 +395,9 @@ static size_t prefetch_garbage(struct write_transaction *c, MDB_dbi dbi, struct 
 }
 
 /* Deletes at most *budget rows whose key begins with `prefix`. Sets *emptied if none is left. */
-static int delete_rows_with_prefix(struct write_transaction *c, MDB_dbi dbi,
-                                   struct vxc_slice prefix, size_t *budget, bool *emptied)
+[[nodiscard]] static int delete_rows_with_prefix(struct write_transaction *c, MDB_dbi dbi,
+                                                 struct vxc_slice prefix, size_t *budget,
+                                                 bool *emptied)
 {
     MDB_cursor *cursor;
     MDB_val k = to_val(prefix);
@@ -427,7 +434,7 @@ static int delete_rows_with_prefix(struct write_transaction *c, MDB_dbi dbi,
     return rc == MDB_NOTFOUND ? 0 : rc;
 }
 
-static int delete_garbage_rows(struct write_transaction *c)
+[[nodiscard]] static int delete_garbage_rows(struct write_transaction *c)
 {
     size_t budget = VXC_RECLAIM_ROWS_PER_COMMIT;
     MDB_cursor *cursor;
@@ -472,7 +479,7 @@ static int delete_garbage_rows(struct write_transaction *c)
 
 /* ---- transactions ---- */
 
-static int enter_database(struct write_transaction *c, enum vxc_database db)
+[[nodiscard]] static int enter_database(struct write_transaction *c, enum vxc_database db)
 {
     MDB_val k;
     MDB_val v;
@@ -512,7 +519,7 @@ static void assert_change_is_valid(const struct vxc_store_change *change)
               memcmp(change->key.data, VXC_STORE_KEY_PREFIX, sizeof VXC_STORE_KEY_PREFIX - 1) != 0);
 }
 
-static int commit_rows(struct write_transaction *c)
+[[nodiscard]] static int commit_rows(struct write_transaction *c)
 {
     size_t at = 0;
     int rc = 0;
@@ -545,7 +552,7 @@ static int commit_rows(struct write_transaction *c)
 
 /* LMDB reports a short write on a full disk as EIO. errno distinguishes that from a real I/O error,
  * even if space has been freed since. */
-static int classify_write_error(int rc)
+[[nodiscard]] static int classify_write_error(int rc)
 {
     return rc == EIO && errno != EIO ? ENOSPC : rc;
 }
@@ -553,7 +560,7 @@ static int classify_write_error(int rc)
 /* If writing the meta page runs out of space, LMDB marks the environment as failed, which stops the
  * node. On a copy-on-write file system, that may be the only write that needs space. So one byte of
  * the meta page that this commit replaces is rewritten first, while a failure is still harmless. */
-static int probe_meta_page_write(const struct write_transaction *c)
+[[nodiscard]] static int probe_meta_page_write(const struct write_transaction *c)
 {
     mdb_filehandle_t fd;
     uint8_t byte;
@@ -569,7 +576,8 @@ static int probe_meta_page_write(const struct write_transaction *c)
 
 /* Commits the transaction, or aborts it if `rc` is an error. Updates the writer's state on
  * success. */
-static int finish_transaction(struct write_transaction *c, int rc, uint64_t applied_index)
+[[nodiscard]] static int finish_transaction(struct write_transaction *c, int rc,
+                                            uint64_t applied_index)
 {
     struct vxc_store_writer *writer = &c->store->writer;
 
@@ -596,7 +604,7 @@ static int finish_transaction(struct write_transaction *c, int rc, uint64_t appl
 }
 
 /* On success, holds commit_mutex until finish_transaction(). */
-static int begin_transaction(struct write_transaction *c, struct vxc_store *store)
+[[nodiscard]] static int begin_transaction(struct write_transaction *c, struct vxc_store *store)
 {
     int rc;
 

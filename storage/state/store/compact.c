@@ -161,9 +161,10 @@ void vxc_store_remove_partial_copy(const struct vxc_store *store)
 /* Called with the bytes written so far. Returning false cancels the copy. */
 typedef bool (*should_continue_cb)(struct vxc_store *store, uint64_t done);
 
-static int write_copy_in_steps(struct vxc_store *store, struct vxc_compact_copy *copy, int fd,
-                               void *buffer, should_continue_cb should_continue,
-                               struct vxc_error *err)
+[[nodiscard]] static int write_copy_in_steps(struct vxc_store *store, struct vxc_compact_copy *copy,
+                                             int fd, void *buffer,
+                                             should_continue_cb should_continue,
+                                             struct vxc_error *err)
 {
     struct vxc_disk_writeback_progress trickle = {0};
     uint64_t done = 0;
@@ -189,8 +190,8 @@ static int write_copy_in_steps(struct vxc_store *store, struct vxc_compact_copy 
     return fsync(fd) == 0 ? 0 : vxc_store_set_error(store, err, errno, "flush the compacted copy");
 }
 
-static int write_copy(struct vxc_store *store, int fd, should_continue_cb should_continue,
-                      struct vxc_error *err)
+[[nodiscard]] static int write_copy(struct vxc_store *store, int fd,
+                                    should_continue_cb should_continue, struct vxc_error *err)
 {
     void *memory = vxc_malloc(STEP_SIZE);
     struct vxc_compact_copy copy;
@@ -206,8 +207,8 @@ static int write_copy(struct vxc_store *store, int fd, should_continue_cb should
 }
 
 /* Writes, flushes and verifies compact.part. Removes it on failure. */
-static int make_copy(struct vxc_store *store, should_continue_cb should_continue,
-                     struct vxc_error *err)
+[[nodiscard]] static int make_copy(struct vxc_store *store, should_continue_cb should_continue,
+                                   struct vxc_error *err)
 {
     struct vxc_verify_report report = {0};
     char part[4200];

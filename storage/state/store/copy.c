@@ -10,13 +10,14 @@
 #include <errno.h>
 #include <string.h>
 
-static int copy_error(const struct vxc_store_copy *copy, int rc, struct vxc_error *err)
+[[nodiscard]] static int copy_error(const struct vxc_store_copy *copy, int rc,
+                                    struct vxc_error *err)
 {
     return vxc_store_set_error(copy->store, err, rc, "copy the state");
 }
 
-static int pin_commit(struct vxc_store_copy *copy, struct vxc_pages_progress progress,
-                      struct vxc_error *err)
+[[nodiscard]] static int pin_commit(struct vxc_store_copy *copy, struct vxc_pages_progress progress,
+                                    struct vxc_error *err)
 {
     struct vxc_pages_meta meta;
     int rc = vxc_lmdb_begin(copy->store->env, MDB_RDONLY, &copy->txn);
@@ -53,7 +54,7 @@ int vxc_store_copy_begin(struct vxc_store_copy *copy, struct vxc_store *store,
     return rv;
 }
 
-static int verify_before_copy(struct vxc_store_copy *copy, struct vxc_error *err)
+[[nodiscard]] static int verify_before_copy(struct vxc_store_copy *copy, struct vxc_error *err)
 {
     struct vxc_error cause = {0};
     const int rv = vxc_verify_for_copy(copy->file, &copy->pages, &cause);
@@ -123,7 +124,8 @@ static void advance_window(struct vxc_store_copy *copy)
     copy->used_end = run.first + run.count;
 }
 
-static int copy_next_page(struct vxc_store_copy *copy, uint8_t *to, struct vxc_error *err)
+[[nodiscard]] static int copy_next_page(struct vxc_store_copy *copy, uint8_t *to,
+                                        struct vxc_error *err)
 {
     const size_t page_size = (size_t)copy->store->page_size;
     const uint64_t number =

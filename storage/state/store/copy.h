@@ -29,14 +29,14 @@ struct vxc_store_copy {
 
 /* Pins the last commit. The caller prevents commits and the closing of the environment until this
  * returns. `store` is borrowed, and `progress` may be all zeros. */
-int vxc_store_copy_begin(struct vxc_store_copy *copy, struct vxc_store *store,
-                         struct vxc_pages_progress progress, struct vxc_error *err);
+[[nodiscard]] int vxc_store_copy_begin(struct vxc_store_copy *copy, struct vxc_store *store,
+                                       struct vxc_pages_progress progress, struct vxc_error *err);
 
 /* Returns `size` bytes, or fewer at the end. The first call is slow; `progress` can throttle or
  * cancel it. A corrupt copy never completes: the last read, or an earlier one, returns
  * VXC_ECORRUPT. Do not read after a failure. */
-int vxc_store_copy_read(struct vxc_store_copy *copy, void *data, size_t size, size_t *got,
-                        struct vxc_error *err);
+[[nodiscard]] int vxc_store_copy_read(struct vxc_store_copy *copy, void *data, size_t size,
+                                      size_t *got, struct vxc_error *err);
 
 /* May be called at any time, more than once, and for a copy that is all zeros. */
 void vxc_store_copy_end(struct vxc_store_copy *copy);

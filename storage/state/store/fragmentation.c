@@ -21,7 +21,8 @@ enum {
     COPY_BYTES_PER_STEP = 4,
 };
 
-static int read_free_pages(const struct vxc_store *store, struct vxc_lmdb_free_set *set)
+[[nodiscard]] static int read_free_pages(const struct vxc_store *store,
+                                         struct vxc_lmdb_free_set *set)
 {
     MDB_txn *txn;
     int rc = vxc_lmdb_begin(store->env, MDB_RDONLY, &txn);

@@ -165,13 +165,13 @@ struct vxc_store {
 };
 
 /* Translates an LMDB code into `err`, naming the path and the operation. */
-int vxc_store_set_error(const struct vxc_store *store, struct vxc_error *err, int rc,
-                        const char *operation);
+[[nodiscard]] int vxc_store_set_error(const struct vxc_store *store, struct vxc_error *err, int rc,
+                                      const char *operation);
 
 /* ---- the LMDB environment (store.c) ---- */
 
 /* Opens the environment and the databases of an existing state. */
-int vxc_store_open_env(struct vxc_store *store, struct vxc_error *err);
+[[nodiscard]] int vxc_store_open_env(struct vxc_store *store, struct vxc_error *err);
 void vxc_store_close_env(struct vxc_store *store);
 
 /* ---- reopening to release LMDB's page buffers (renew.c) ---- */
@@ -221,7 +221,7 @@ uint64_t vxc_store_file_bytes(const struct vxc_store *store);
 void vxc_store_remove_partial_copy(const struct vxc_store *store);
 /* Compacts a mostly free file before the storage thread starts. Fails only if the state cannot be
  * reopened. */
-int vxc_store_compact_at_open(struct vxc_store *store, struct vxc_error *err);
+[[nodiscard]] int vxc_store_compact_at_open(struct vxc_store *store, struct vxc_error *err);
 /* Both run on the storage thread with the mutex held, which is released during the copy. */
 bool vxc_store_wants_compaction(struct vxc_store *store, bool idle);
 void vxc_store_compact(struct vxc_store *store);
@@ -243,15 +243,16 @@ extern void (*vxc_store_compact_test_hook)(const char *step);
 
 /* Verifies the checksum of a stored value and returns its body. VXC_ECORRUPT names the database and
  * key. */
-int vxc_store_row_decode(enum vxc_database db, struct vxc_slice key, MDB_val value,
-                         struct vxc_slice *body, struct vxc_error *err);
+[[nodiscard]] int vxc_store_row_decode(enum vxc_database db, struct vxc_slice key, MDB_val value,
+                                       struct vxc_slice *body, struct vxc_error *err);
 void vxc_store_encode_commit_row(const struct vxc_store_meta *meta,
                                  const struct vxc_store_checksum_sums *sums,
                                  uint8_t out[VXC_STORE_COMMIT_SIZE]);
 /* VXC_ECORRUPT if the body is too short. Does not set the configuration. */
-int vxc_store_decode_commit_row(struct vxc_slice body, struct vxc_store_meta *meta,
-                                struct vxc_store_checksum_sums *sums, struct vxc_error *err);
-int vxc_store_format_check(struct vxc_slice body, struct vxc_error *err);
+[[nodiscard]] int vxc_store_decode_commit_row(struct vxc_slice body, struct vxc_store_meta *meta,
+                                              struct vxc_store_checksum_sums *sums,
+                                              struct vxc_error *err);
+[[nodiscard]] int vxc_store_format_check(struct vxc_slice body, struct vxc_error *err);
 
 /* ---- verifying an open state (verify.c) ---- */
 
@@ -259,23 +260,24 @@ struct vxc_pages_copy;
 struct vxc_verify_walk;
 
 /* Verifies the pinned commit of `copy` in file order, which prepares that copy. */
-int vxc_verify_for_copy(struct vxc_mapped_file file, struct vxc_pages_copy *copy,
-                        struct vxc_error *err);
+[[nodiscard]] int vxc_verify_for_copy(struct vxc_mapped_file file, struct vxc_pages_copy *copy,
+                                      struct vxc_error *err);
 
 /* Takes ownership of the read transaction, even if it returns NULL (out of memory). */
 struct vxc_verify_walk *vxc_verify_walk_begin(const struct vxc_store *store, MDB_txn *txn);
 /* Checks the rows in about the first `bytes` of LMDB's compact copy, and the digests after the last
  * row. VXC_ECORRUPT. */
-int vxc_verify_walk_advance_to(struct vxc_verify_walk *walk, uint64_t bytes, struct vxc_error *err);
+[[nodiscard]] int vxc_verify_walk_advance_to(struct vxc_verify_walk *walk, uint64_t bytes,
+                                             struct vxc_error *err);
 /* Accepts NULL. */
 void vxc_verify_walk_end(struct vxc_verify_walk *walk);
 
 /* ---- reads (read.c) ---- */
 
-int vxc_store_begin_read(struct vxc_store *store, struct vxc_error *err);
+[[nodiscard]] int vxc_store_begin_read(struct vxc_store *store, struct vxc_error *err);
 /* Reads format, commit and configuration through the reader into store->meta and *sums. */
-int vxc_store_load_meta(struct vxc_store *store, struct vxc_store_checksum_sums *sums,
-                        struct vxc_error *err);
+[[nodiscard]] int vxc_store_load_meta(struct vxc_store *store, struct vxc_store_checksum_sums *sums,
+                                      struct vxc_error *err);
 void vxc_store_free_cursors(struct vxc_store *store);
 
 /* ---- the page cache (cache.c) ---- */
@@ -297,9 +299,9 @@ void vxc_store_touch_cached_pages(struct vxc_store *store, MDB_val value);
 /* Sorts the job's changes, unless they are already sorted. */
 void vxc_store_sort_job_changes(struct vxc_store_job *job);
 /* Writes the job's rows and meta, and reclaims some garbage, in one LMDB transaction. */
-int vxc_store_commit_job(struct vxc_store *store, struct vxc_store_job *job);
-int vxc_store_commit_garbage_deletion(struct vxc_store *store);
-int vxc_store_commit_initial_rows(struct vxc_store *store);
+[[nodiscard]] int vxc_store_commit_job(struct vxc_store *store, struct vxc_store_job *job);
+[[nodiscard]] int vxc_store_commit_garbage_deletion(struct vxc_store *store);
+[[nodiscard]] int vxc_store_commit_initial_rows(struct vxc_store *store);
 
 /* ---- early writes of a large transaction (spill.c) ---- */
 
@@ -307,14 +309,14 @@ int vxc_store_commit_initial_rows(struct vxc_store *store);
 uint64_t vxc_store_spill_interval(const struct vxc_store *store, uint64_t pages);
 /* Writes the transaction's modified pages, about `pages`, to the disk in small steps and releases
  * their buffers. Invalidates values that were read from it. Returns LMDB codes. */
-int vxc_store_spill(struct vxc_store *store, MDB_txn *txn, uint64_t pages);
+[[nodiscard]] int vxc_store_spill(struct vxc_store *store, MDB_txn *txn, uint64_t pages);
 
 /* ---- paced commits (pace.c) ---- */
 
 /* Whether the running commit should pause while it writes `pages` pages. */
 bool vxc_store_is_paced(const struct vxc_store *store, uint64_t pages);
 /* Writes the file's modified pages, about `pages`, to the disk. Returns 0 or an errno value. */
-int vxc_store_write_back_paced(struct vxc_store *store, int fd, uint64_t pages);
+[[nodiscard]] int vxc_store_write_back_paced(struct vxc_store *store, int fd, uint64_t pages);
 
 /* ---- observing a long commit (progress_monitor.c) ---- */
 
@@ -322,7 +324,7 @@ void vxc_store_stop_progress_monitor(struct vxc_store *store);
 
 /* ---- the storage thread (writer.c) ---- */
 
-int vxc_store_writer_start(struct vxc_store *store, struct vxc_error *err);
+[[nodiscard]] int vxc_store_writer_start(struct vxc_store *store, struct vxc_error *err);
 void vxc_store_writer_stop(struct vxc_store *store);
 /* Storage thread: wakes the loop thread, then waits up to `ms` for a signal. */
 void vxc_store_wake_loop(struct vxc_store *store, uint64_t ms);

@@ -49,8 +49,9 @@ void vxc_store_end_reads(struct vxc_store *store)
     }
 }
 
-static int read_value(struct vxc_store *store, enum vxc_database db, struct vxc_slice key,
-                      MDB_val value, struct vxc_slice *body, struct vxc_error *err)
+[[nodiscard]] static int read_value(struct vxc_store *store, enum vxc_database db,
+                                    struct vxc_slice key, MDB_val value, struct vxc_slice *body,
+                                    struct vxc_error *err)
 {
     int rv;
 
@@ -223,8 +224,8 @@ void vxc_store_free_cursors(struct vxc_store *store)
 
 /* ---- meta ---- */
 
-static int load_meta_row(struct vxc_store *store, const char *name, struct vxc_slice *body,
-                         struct vxc_error *err)
+[[nodiscard]] static int load_meta_row(struct vxc_store *store, const char *name,
+                                       struct vxc_slice *body, struct vxc_error *err)
 {
     int rc = vxc_store_get(store, VXC_DB_META, vxc_slice_of_string(name), body, err);
 

@@ -29,7 +29,7 @@
 #define MAP_SIZE_DEFAULT VXC_LMDB_MAP_SIZE
 #endif
 
-static int translate_lmdb_error(int rc)
+[[nodiscard]] static int translate_lmdb_error(int rc)
 {
     switch (rc) {
     case MDB_NOTFOUND:
@@ -58,8 +58,8 @@ int vxc_store_set_error(const struct vxc_store *store, struct vxc_error *err, in
 
 /* ---- environment and databases ---- */
 
-static int open_env(struct vxc_store *store, const char *path, uint64_t map_size,
-                    struct vxc_error *err)
+[[nodiscard]] static int open_env(struct vxc_store *store, const char *path, uint64_t map_size,
+                                  struct vxc_error *err)
 {
     /* cache.c enables read-ahead while the file fits in memory. */
     const unsigned flags =
@@ -73,7 +73,7 @@ static int open_env(struct vxc_store *store, const char *path, uint64_t map_size
     return 0;
 }
 
-static int open_databases(struct vxc_store *store, struct vxc_error *err)
+[[nodiscard]] static int open_databases(struct vxc_store *store, struct vxc_error *err)
 {
     bool read_only = store->options.read_only;
     MDB_txn *txn;
@@ -123,13 +123,13 @@ void vxc_store_close_env(struct vxc_store *store)
 
 /* ---- files ---- */
 
-static int file_error(struct vxc_error *err, const char *operation, const char *path)
+[[nodiscard]] static int file_error(struct vxc_error *err, const char *operation, const char *path)
 {
     return vxc_error_set(err, vxc_error_from_errno(errno), "%s: %s: %s", path, operation,
                          strerror(errno));
 }
 
-static int sync_directory(const char *path, struct vxc_error *err)
+[[nodiscard]] static int sync_directory(const char *path, struct vxc_error *err)
 {
     int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     int rv = 0;
@@ -144,7 +144,7 @@ static int sync_directory(const char *path, struct vxc_error *err)
     return rv;
 }
 
-static int sync_parent(const char *path, struct vxc_error *err)
+[[nodiscard]] static int sync_parent(const char *path, struct vxc_error *err)
 {
     const char *slash = strrchr(path, '/');
     char *parent = slash == NULL   ? vxc_strdup(".")
@@ -187,7 +187,8 @@ static void disable_cow(const char *path)
 }
 
 /* Creates the directory `path` with an empty, durable state. */
-static int write_empty_state(struct vxc_store *store, const char *path, struct vxc_error *err)
+[[nodiscard]] static int write_empty_state(struct vxc_store *store, const char *path,
+                                           struct vxc_error *err)
 {
     int rv;
     int rc;
@@ -213,7 +214,7 @@ static int write_empty_state(struct vxc_store *store, const char *path, struct v
 
 /* Creates the state atomically, under a temporary name. An empty file or one without meta pages is
  * therefore corrupt. */
-static int create_state(struct vxc_store *store, struct vxc_error *err)
+[[nodiscard]] static int create_state(struct vxc_store *store, struct vxc_error *err)
 {
     char *temporary_path = vxc_format("%s.new", store->path);
     int rv;
@@ -235,7 +236,8 @@ static int create_state(struct vxc_store *store, struct vxc_error *err)
     return rv;
 }
 
-static int extend_file(const char *file, const struct vxc_pages_meta *meta, struct vxc_error *err)
+[[nodiscard]] static int extend_file(const char *file, const struct vxc_pages_meta *meta,
+                                     struct vxc_error *err)
 {
     if (truncate(file, (off_t)((meta->last_page + 1) * meta->page_size)) != 0) {
         return file_error(err, "extend", file);
@@ -244,7 +246,7 @@ static int extend_file(const char *file, const struct vxc_pages_meta *meta, stru
 }
 
 /* Checks the file before LMDB maps it, because reading past its end would crash the process. */
-static int check_data_file(struct vxc_store *store, struct vxc_error *err)
+[[nodiscard]] static int check_data_file(struct vxc_store *store, struct vxc_error *err)
 {
     struct vxc_verify_report report;
     struct vxc_pages_meta meta;
@@ -283,7 +285,7 @@ static bool is_readable_file(const struct vxc_store *store)
     return is_file;
 }
 
-static int check_or_create_state(struct vxc_store *store, struct vxc_error *err)
+[[nodiscard]] static int check_or_create_state(struct vxc_store *store, struct vxc_error *err)
 {
     int rv = is_readable_file(store) ? 0 : vxc_verify_state_exists(store->path, err);
 
@@ -295,7 +297,7 @@ static int check_or_create_state(struct vxc_store *store, struct vxc_error *err)
 
 /* ---- open and close ---- */
 
-static int init_synchronization(struct vxc_store *store, struct vxc_error *err)
+[[nodiscard]] static int init_synchronization(struct vxc_store *store, struct vxc_error *err)
 {
     store->event_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
     if (store->event_fd < 0) {
@@ -355,7 +357,7 @@ int vxc_store_open_env(struct vxc_store *store, struct vxc_error *err)
     return rv;
 }
 
-static int load_state_and_start_thread(struct vxc_store *store, struct vxc_error *err)
+[[nodiscard]] static int load_state_and_start_thread(struct vxc_store *store, struct vxc_error *err)
 {
     int rv = vxc_store_check_lmdb_version(err);
 

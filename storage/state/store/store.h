@@ -78,12 +78,12 @@ struct vxc_store_change {
 /* The version of the loaded LMDB: 931 is 0.9.31. Any thread. */
 unsigned vxc_store_lmdb_version(void);
 /* VXC_EUNSUPPORTED unless the store supports the loaded LMDB. Opening a store checks this too. */
-int vxc_store_check_lmdb_version(struct vxc_error *err);
+[[nodiscard]] int vxc_store_check_lmdb_version(struct vxc_error *err);
 
 /* Creates the directory if it is missing. VXC_ECORRUPT (truncated file, unreadable pages),
  * VXC_ENOSPC, VXC_EREADONLY, VXC_EVERSION (a newer format), VXC_ELOCKED (lock.mdb), VXC_EIO. */
-int vxc_store_open(const char *path, const struct vxc_store_options *options,
-                   struct vxc_store **store, struct vxc_error *err);
+[[nodiscard]] int vxc_store_open(const char *path, const struct vxc_store_options *options,
+                                 struct vxc_store **store, struct vxc_error *err);
 void vxc_store_close(struct vxc_store *store); /* waits for a running commit; accepts NULL */
 
 /* Announces that the state in `path` will be closed, so that threads stop waiting for disk space to
@@ -98,18 +98,18 @@ uint64_t vxc_store_digest(const struct vxc_store *store);
 /* Reads a row of the last commit, on the loop thread. Slices are borrowed until
  * vxc_store_end_reads() or the next collected commit. A checksum mismatch is VXC_ECORRUPT, naming
  * the database and key. */
-int vxc_store_get(struct vxc_store *store, enum vxc_database db, struct vxc_slice key,
-                  struct vxc_slice *body, struct vxc_error *err);
+[[nodiscard]] int vxc_store_get(struct vxc_store *store, enum vxc_database db, struct vxc_slice key,
+                                struct vxc_slice *body, struct vxc_error *err);
 void vxc_store_end_reads(struct vxc_store *store);
 
 /* Opens a cursor at the first key >= `from` that begins with `prefix`. Valid until
  * vxc_store_end_reads(). */
-int vxc_store_cursor_open(struct vxc_store *store, enum vxc_database db, struct vxc_slice prefix,
-                          struct vxc_slice from, struct vxc_store_cursor **cursor,
-                          struct vxc_error *err);
+[[nodiscard]] int vxc_store_cursor_open(struct vxc_store *store, enum vxc_database db,
+                                        struct vxc_slice prefix, struct vxc_slice from,
+                                        struct vxc_store_cursor **cursor, struct vxc_error *err);
 /* 0 with a row, VXC_ENOTFOUND at the end of the prefix, VXC_ECORRUPT. */
-int vxc_store_cursor_next(struct vxc_store_cursor *cursor, struct vxc_slice *key,
-                          struct vxc_slice *body, struct vxc_error *err);
+[[nodiscard]] int vxc_store_cursor_next(struct vxc_store_cursor *cursor, struct vxc_slice *key,
+                                        struct vxc_slice *body, struct vxc_error *err);
 void vxc_store_cursor_close(struct vxc_store_cursor *cursor);
 
 /* The changes of a commit, one per row. The storage thread calls `sort` once, and then `get` for

@@ -89,7 +89,7 @@ static void update_reserve_and_madvise(struct vxc_store *store)
     store->reserve_due = store->reserve_due && !was_due;
 }
 
-static int try_commit(struct vxc_store *store)
+[[nodiscard]] static int try_commit(struct vxc_store *store)
 {
     return vxc_store_must_wait_for_reader(store) ? ENOSPC
                                                  : vxc_store_commit_job(store, &store->job);

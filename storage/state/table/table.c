@@ -237,8 +237,9 @@ void vxc_table_preload(struct vxc_table *table, uint64_t rows)
     vxc_store_end_reads(table->store);
 }
 
-static int load_from_store(struct vxc_table *table, struct vxc_slice packed, struct vxc_slice key,
-                           uint64_t hash, struct vxc_slice *body)
+[[nodiscard]] static int load_from_store(struct vxc_table *table, struct vxc_slice packed,
+                                         struct vxc_slice key, uint64_t hash,
+                                         struct vxc_slice *body)
 {
     struct vxc_error err;
     struct vxc_slice stored;

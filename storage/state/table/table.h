@@ -25,7 +25,8 @@ struct vxc_table;
 struct vxc_table_scan;
 
 /* `store` is borrowed and must outlive the table. */
-int vxc_table_create(struct vxc_store *store, uint64_t clean_bytes_max, struct vxc_table **table);
+[[nodiscard]] int vxc_table_create(struct vxc_store *store, uint64_t clean_bytes_max,
+                                   struct vxc_table **table);
 void vxc_table_free(struct vxc_table *table);
 
 /* Fills the cache of an empty table from the store, which has about `rows` rows, in key order. A
@@ -35,8 +36,8 @@ void vxc_table_preload(struct vxc_table *table, uint64_t rows);
 
 /* Returns 0 with the body (borrowed until the next put, del or end of turn), or VXC_ENOTFOUND.
  * Corruption or a read error is latched: see vxc_table_error(). */
-int vxc_table_get(struct vxc_table *table, enum vxc_database db, struct vxc_slice key,
-                  struct vxc_slice *body);
+[[nodiscard]] int vxc_table_get(struct vxc_table *table, enum vxc_database db, struct vxc_slice key,
+                                struct vxc_slice *body);
 
 /* vxc_table_prefetch_row() prefetches a row into the CPU cache, because lookups in a large table
  * mostly wait for memory. Call it about this many keys ahead of the get or put. */
@@ -61,7 +62,7 @@ void vxc_table_scan_close(struct vxc_table_scan *scan);
 
 /* Returns the first corruption or read error of the store, or 0. The replica then stops the
  * node. */
-int vxc_table_error(const struct vxc_table *table, struct vxc_error *err);
+[[nodiscard]] int vxc_table_error(const struct vxc_table *table, struct vxc_error *err);
 
 /* Frozen batches: one in the running commit, the others queued behind it. Each is one more source
  * that a scan has to merge. */
@@ -122,8 +123,8 @@ void vxc_table_stats(const struct vxc_table *table, struct vxc_table_stats *stat
 void vxc_table_invariant(const struct vxc_table *table, uint64_t step);
 
 /* Like get, but returns VXC_EUNKNOWN for a row that is not in memory. */
-int vxc_table_peek(const struct vxc_table *table, enum vxc_database db, struct vxc_slice key,
-                   struct vxc_slice *body);
+[[nodiscard]] int vxc_table_peek(const struct vxc_table *table, enum vxc_database db,
+                                 struct vxc_slice key, struct vxc_slice *body);
 /* Visits the keys of all dirty and frozen rows, including deleted ones. */
 void vxc_table_each_change(const struct vxc_table *table, const void *data,
                            void (*visit)(const void *data, enum vxc_database db,

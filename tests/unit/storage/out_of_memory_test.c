@@ -157,7 +157,7 @@ static int live_with_vote(void *data)
 
     if (rv == 0) {
         vote.term++;
-        vxc_vote_store(file, &vote);
+        assert_int_equal(vxc_vote_store(file, &vote), 0);
         vxc_vote_close(file);
     }
     return rv;

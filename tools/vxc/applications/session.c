@@ -108,7 +108,7 @@ static int run_session_list(struct vxc_cli *cli)
 
 /* Fetches the session named by the argument, valid until the next call. Returns VXC_EXIT_FALSE if
  * absent. */
-static int find_session(struct vxc_cli *cli, struct vxc_message *m)
+[[nodiscard]] static int find_session(struct vxc_cli *cli, struct vxc_message *m)
 {
     struct vxc_request request = vxc_request(VXC_CALL_SESSION_GET);
     struct vxc_reply reply;

@@ -159,7 +159,8 @@ static json_t *report_json(const struct vxc_diagnosis *d, const struct level *le
 }
 
 /* Drops the excluded findings and prints the rest, or `ok_text` if all are only notices. */
-static int show_findings(struct vxc_cli *cli, struct vxc_diagnosis *d, const char *ok_text)
+[[nodiscard]] static int show_findings(struct vxc_cli *cli, struct vxc_diagnosis *d,
+                                       const char *ok_text)
 {
     struct vxc_buffer out = {0};
     size_t kept = 0;
@@ -193,7 +194,7 @@ static int show_findings(struct vxc_cli *cli, struct vxc_diagnosis *d, const cha
 }
 
 /* Reports a critical finding when no node returned a status. */
-static int show_no_response(struct vxc_cli *cli, const char *why)
+[[nodiscard]] static int show_no_response(struct vxc_cli *cli, const char *why)
 {
     static const struct vxc_rule rule = {.name = "no_response", .check = "answer"};
     struct vxc_diagnosis d = {.count = 1};
@@ -207,7 +208,7 @@ static int show_no_response(struct vxc_cli *cli, const char *why)
 }
 
 /* Reports UNKNOWN: the check could not run. */
-static int report_unknown(struct vxc_cli *cli, const char *why)
+[[nodiscard]] static int report_unknown(struct vxc_cli *cli, const char *why)
 {
     struct vxc_buffer out = {0};
 
@@ -228,7 +229,7 @@ static int report_unknown(struct vxc_cli *cli, const char *why)
 /* ---- running the checks ---- */
 
 /* Checks one node like /livez or /readyz, but over the client port. */
-static int check_node(struct vxc_cli *cli, bool checks_readiness)
+[[nodiscard]] static int check_node(struct vxc_cli *cli, bool checks_readiness)
 {
     const uint64_t timeout_ms =
         cli->timeout_ms < VXC_STATUS_POLL_MS ? cli->timeout_ms : VXC_STATUS_POLL_MS;
@@ -271,7 +272,7 @@ static int check_node(struct vxc_cli *cli, bool checks_readiness)
     return show_findings(cli, &d, checks_readiness ? "the node is ready" : "the node is alive");
 }
 
-static int check_cluster(struct vxc_cli *cli)
+[[nodiscard]] static int check_cluster(struct vxc_cli *cli)
 {
     struct vxc_status_poll status_poll = {.count = 0};
     struct vxc_diagnosis d;

@@ -86,7 +86,7 @@ static const char fish[] =
     "end\n"
     "complete -c vxc -f -a '(__vxc_candidates)'\n";
 
-static int print_script(const char *script)
+[[nodiscard]] static int print_script(const char *script)
 {
     (void)fputs(script, stdout); /* write errors are checked at exit */
     return VXC_EXIT_DONE;
@@ -130,7 +130,7 @@ static void print_candidate(void *data, enum vxc_candidate_kind kind, const char
     (void)printf("%s%s%s\n", word, help[0] == '\0' ? "" : "\t", help);
 }
 
-static int print_candidates(struct vxc_cli *cli, char *const *words, int count)
+[[nodiscard]] static int print_candidates(struct vxc_cli *cli, char *const *words, int count)
 {
     if (!vxc_cli_has(cli, VXC_OPTION_TIMEOUT)) {
         cli->timeout_ms = TIMEOUT_MS;

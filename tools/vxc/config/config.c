@@ -68,10 +68,9 @@ static char **build_vxcd_argv(const char *file, int count, char **words, int *ar
     return argv;
 }
 
-static int evaluate_config(struct config_report *config_report, const char *file, int count,
-                           char **words,
-                           void (*on_value)(void *data, const struct vxc_config_value *value),
-                           bool *is_valid)
+[[nodiscard]] static int
+evaluate_config(struct config_report *config_report, const char *file, int count, char **words,
+                void (*on_value)(void *data, const struct vxc_config_value *value), bool *is_valid)
 {
     const struct vxc_config_inspect_callbacks viewer = {config_report, on_value, on_problem};
     char **argv;

@@ -6,6 +6,6 @@
 
 struct vxc_cli;
 
-int vxc_config_run_default(struct vxc_cli *cli);
+[[nodiscard]] int vxc_config_run_default(struct vxc_cli *cli);
 
 #endif

@@ -49,8 +49,9 @@ const char *vxc_credentials_token_file(void)
 /* ---- unusable files ---- */
 
 /* `lead` is the message prefix. */
-static int fail_credential_file(const struct vxc_cli *cli, int status, const char *lead,
-                                enum vxc_option_id id, const char *name, const char *text)
+[[nodiscard]] static int fail_credential_file(const struct vxc_cli *cli, int status,
+                                              const char *lead, enum vxc_option_id id,
+                                              const char *name, const char *text)
 {
     const bool is_option = cli->value[id] != NULL;
 
@@ -60,7 +61,8 @@ static int fail_credential_file(const struct vxc_cli *cli, int status, const cha
 
 /* Copies the token to a memfd, because a pipe can be read only once but a command may open many
  * connections. Child processes can read the copy too. */
-static int copy_token_to_memfd(const struct vxc_cli *cli, const struct vxc_token_file *token)
+[[nodiscard]] static int copy_token_to_memfd(const struct vxc_cli *cli,
+                                             const struct vxc_token_file *token)
 {
     const int fd = memfd_create("vxc-token", MFD_CLOEXEC);
     char path[64];

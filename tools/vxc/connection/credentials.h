@@ -10,16 +10,16 @@
 
 /* Puts --tls, --tls-name and --token-file into the environment. Returns 0, or an exit status after
  * a message. */
-int vxc_credentials_export(const struct vxc_cli *cli);
+[[nodiscard]] int vxc_credentials_export(const struct vxc_cli *cli);
 
 /* The caller's token file; NULL = none is configured. */
 const char *vxc_credentials_token_file(void);
 
 /* Called before the first connection. Returns 0, or an exit status after a message. */
-int vxc_credentials_check(const struct vxc_cli *cli);
+[[nodiscard]] int vxc_credentials_check(const struct vxc_cli *cli);
 /* Reports why vxc_client_create() failed, naming the option or variable that the user set. Returns
  * the exit status. */
-int vxc_credentials_fail_client(const struct vxc_cli *cli, int code);
+[[nodiscard]] int vxc_credentials_fail_client(const struct vxc_cli *cli, int code);
 
 /* The remedy for VXC_EDENIED. */
 const char *vxc_credentials_advice(const struct vxc_cli *cli, enum vxc_failure_cause cause);

@@ -6,7 +6,7 @@
 
 /* Reads the node's endpoint from PREFIX/etc/vertx-cluster/vxcd.conf for PREFIX/bin/vxc (/etc for
  * /usr/bin). Returns VXC_ENOTFOUND without a file or a port. */
-int vxc_installed_endpoint(char *endpoint, size_t size);
+[[nodiscard]] int vxc_installed_endpoint(char *endpoint, size_t size);
 /* Whether vxc is using the installed node's endpoint. */
 bool vxc_installed_is_in_use(void);
 

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 /* Reads the address that a node writes to its data directory. */
-static int read_endpoint_file(const char *data, char *endpoint, size_t capacity)
+[[nodiscard]] static int read_endpoint_file(const char *data, char *endpoint, size_t capacity)
 {
     char path[PATH_MAX + sizeof "/endpoint"];
     size_t size = 0;
@@ -40,7 +40,7 @@ static bool find_embedded_directory(char data[PATH_MAX])
            access(data, X_OK) == 0;
 }
 
-static int fail_without_address(const struct vxc_cli *cli, const char *embedded)
+[[nodiscard]] static int fail_without_address(const struct vxc_cli *cli, const char *embedded)
 {
     struct vxc_buffer word = {0};
 
@@ -65,7 +65,7 @@ static bool read_running_endpoint(const char *data, char *endpoint, size_t capac
     return vxc_has_running_node(data) && read_endpoint_file(data, endpoint, capacity) == VXC_OK;
 }
 
-static int find_embedded_server(struct vxc_cli *cli)
+[[nodiscard]] static int find_embedded_server(struct vxc_cli *cli)
 {
     static bool is_reported; /* report once per process, even in a shell */
     char data[PATH_MAX];

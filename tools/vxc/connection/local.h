@@ -6,7 +6,7 @@
 #include "tools/vxc/cli.h"
 
 /* Sets cli->endpoints. Returns 0, or an exit status after a message. */
-int vxc_local_find_endpoint(struct vxc_cli *cli);
+[[nodiscard]] int vxc_local_find_endpoint(struct vxc_cli *cli);
 /* Suggests a running embedded server when the preferred local node is unreachable. vxc never
  * switches automatically, because a script would then write to another cluster during an outage. */
 void vxc_local_suggest_embedded(const struct vxc_cli *cli);

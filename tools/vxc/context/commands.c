@@ -12,14 +12,14 @@ static const char *const columns[] = {"name",     "in_use",     "endpoints", "na
 
 /* ---- reading and writing ---- */
 
-static int read_contexts(struct vxc_cli *cli, struct vxc_contexts *contexts)
+[[nodiscard]] static int read_contexts(struct vxc_cli *cli, struct vxc_contexts *contexts)
 {
     struct vxc_error err;
 
     return vxc_contexts_read(contexts, &err) == 0 ? 0 : vxc_context_fail_file(cli, &err);
 }
 
-static int read_for_update(struct vxc_cli *cli, struct vxc_contexts *contexts)
+[[nodiscard]] static int read_for_update(struct vxc_cli *cli, struct vxc_contexts *contexts)
 {
     struct vxc_error err;
     const int rv = vxc_contexts_read_for_update(contexts, &err);
@@ -30,7 +30,7 @@ static int read_for_update(struct vxc_cli *cli, struct vxc_contexts *contexts)
     return rv == 0 ? 0 : vxc_cli_fail(cli, VXC_EXIT_REFUSED, "%s", err.text);
 }
 
-static int write_contexts(struct vxc_cli *cli, const struct vxc_contexts *contexts)
+[[nodiscard]] static int write_contexts(struct vxc_cli *cli, const struct vxc_contexts *contexts)
 {
     struct vxc_error err;
 
@@ -79,8 +79,8 @@ static char *make_absolute(const char *path)
 }
 
 /* Copies the options into the context. The caller frees `paths` after writing it. */
-static int copy_options(struct vxc_cli *cli, struct vxc_context *context,
-                        char *paths[VXC_CONTEXT_SETTINGS])
+[[nodiscard]] static int copy_options(struct vxc_cli *cli, struct vxc_context *context,
+                                      char *paths[VXC_CONTEXT_SETTINGS])
 {
     for (unsigned i = 0; i < VXC_CONTEXT_SETTINGS; i++) {
         const enum vxc_option_id option = vxc_context_option(i);
@@ -111,8 +111,8 @@ static int copy_options(struct vxc_cli *cli, struct vxc_context *context,
     return 0;
 }
 
-static int add_context(struct vxc_cli *cli, struct vxc_contexts *contexts, const char *name,
-                       char *paths[VXC_CONTEXT_SETTINGS])
+[[nodiscard]] static int add_context(struct vxc_cli *cli, struct vxc_contexts *contexts,
+                                     const char *name, char *paths[VXC_CONTEXT_SETTINGS])
 {
     struct vxc_context *context;
     int rv;

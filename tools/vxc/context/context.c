@@ -63,7 +63,7 @@ static bool is_overridden(const struct vxc_cli *cli, enum vxc_context_setting se
             getenv_nonempty(setting_sources[setting].variable) != NULL);
 }
 
-static int export_setting(enum vxc_context_setting setting, const char *value)
+[[nodiscard]] static int export_setting(enum vxc_context_setting setting, const char *value)
 {
     const char *previous = getenv(setting_sources[setting].variable);
 
@@ -76,7 +76,7 @@ static int export_setting(enum vxc_context_setting setting, const char *value)
     return 0;
 }
 
-static int apply_settings(struct vxc_cli *cli, const struct vxc_context *context)
+[[nodiscard]] static int apply_settings(struct vxc_cli *cli, const struct vxc_context *context)
 {
     for (unsigned i = VXC_CONTEXT_NAMESPACE; i < VXC_CONTEXT_SETTINGS; i++) {
         const char *value = context->value[i];
@@ -159,7 +159,8 @@ static bool is_context_bypassed(const struct vxc_cli *cli)
            (is_overridden(cli, VXC_CONTEXT_ENDPOINTS) || cli->value[VXC_OPTION_DATA] != NULL);
 }
 
-static int select_context(struct vxc_cli *cli, struct vxc_context_selection *selection)
+[[nodiscard]] static int select_context(struct vxc_cli *cli,
+                                        struct vxc_context_selection *selection)
 {
     const struct vxc_contexts *contexts = &selection->contexts;
 

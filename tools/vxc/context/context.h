@@ -13,7 +13,7 @@
 /* Selects the context, once per run, and applies the settings that the command line omits. Errors
  * in it are deferred to vxc_context_check(), so offline commands still work. Returns 0, or an exit
  * status after a message. */
-int vxc_context_enter(struct vxc_cli *cli);
+[[nodiscard]] int vxc_context_enter(struct vxc_cli *cli);
 /* Frees the context and restores the environment. */
 void vxc_context_leave(struct vxc_cli *cli);
 /* Prepares the environment for exec: passes on the name from --context, but no credentials without
@@ -21,7 +21,7 @@ void vxc_context_leave(struct vxc_cli *cli);
 void vxc_context_prepare_exec(const struct vxc_cli *cli);
 
 /* Reports an invalid or missing context. Returns 0 or VXC_EXIT_USAGE. */
-int vxc_context_check(struct vxc_cli *cli);
+[[nodiscard]] int vxc_context_check(struct vxc_cli *cli);
 /* Whether the endpoints come from a context, even an invalid one. */
 bool vxc_context_sets_endpoints(const struct vxc_cli *cli);
 /* The context's endpoints, or NULL if they do not apply. Requires a successful
@@ -36,9 +36,10 @@ enum vxc_option_id vxc_context_option(enum vxc_context_setting setting);
 const char *vxc_context_effective_name(const struct vxc_cli *cli,
                                        const struct vxc_contexts *contexts);
 /* Reports an unknown context and suggests a similar name. Returns `status`. */
-int vxc_context_fail_missing(const struct vxc_cli *cli, const struct vxc_contexts *contexts,
-                             const char *name, int status);
+[[nodiscard]] int vxc_context_fail_missing(const struct vxc_cli *cli,
+                                           const struct vxc_contexts *contexts, const char *name,
+                                           int status);
 /* Reports an error in the contexts file. Returns the exit status. */
-int vxc_context_fail_file(const struct vxc_cli *cli, const struct vxc_error *err);
+[[nodiscard]] int vxc_context_fail_file(const struct vxc_cli *cli, const struct vxc_error *err);
 
 #endif

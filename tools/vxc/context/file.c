@@ -124,7 +124,7 @@ void vxc_contexts_free(struct vxc_contexts *contexts)
 
 /* ---- reading ---- */
 
-static int find_path(struct vxc_contexts *contexts, struct vxc_error *err)
+[[nodiscard]] static int find_path(struct vxc_contexts *contexts, struct vxc_error *err)
 {
     const char *config = getenv("XDG_CONFIG_HOME"), *home = getenv("HOME");
     int size = 0;
@@ -143,7 +143,7 @@ static int find_path(struct vxc_contexts *contexts, struct vxc_error *err)
 }
 
 /* Checks that the context just parsed has endpoints. */
-static int end_context(const struct vxc_contexts *contexts, struct vxc_error *err)
+[[nodiscard]] static int end_context(const struct vxc_contexts *contexts, struct vxc_error *err)
 {
     const struct vxc_context *last =
         contexts->count > 0 ? &contexts->list[contexts->count - 1] : NULL;
@@ -155,8 +155,8 @@ static int end_context(const struct vxc_contexts *contexts, struct vxc_error *er
                          last->name);
 }
 
-static int begin_context(struct vxc_contexts *contexts, unsigned line, const char *name,
-                         struct vxc_error *err)
+[[nodiscard]] static int begin_context(struct vxc_contexts *contexts, unsigned line,
+                                       const char *name, struct vxc_error *err)
 {
     const char *problem = vxc_context_validate_name(name);
     const int rv = end_context(contexts, err);
@@ -228,7 +228,7 @@ static int on_setting(void *data, unsigned line, const char *name, const char *v
     return 0;
 }
 
-static int read_file(struct vxc_contexts *contexts, struct vxc_error *err)
+[[nodiscard]] static int read_file(struct vxc_contexts *contexts, struct vxc_error *err)
 {
     struct stat status;
     int rv;
@@ -254,7 +254,7 @@ int vxc_contexts_read(struct vxc_contexts *contexts, struct vxc_error *err)
 /* ---- writing ---- */
 
 /* Creates the parent directories with mode 0700, as the XDG specification requires. */
-static int create_parent_directories(char *path, struct vxc_error *err)
+[[nodiscard]] static int create_parent_directories(char *path, struct vxc_error *err)
 {
     for (char *slash = strchr(path + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
         *slash = '\0';
@@ -287,7 +287,7 @@ int vxc_contexts_read_for_update(struct vxc_contexts *contexts, struct vxc_error
     return read_file(contexts, err);
 }
 
-static int put_setting(struct vxc_buffer *out, const char *name, const char *value)
+[[nodiscard]] static int put_setting(struct vxc_buffer *out, const char *name, const char *value)
 {
     const char *quote = strchr(value, '"') != NULL ? "'" : "\"";
     const char *const parts[] = {name, " = ", quote, value, quote, "\n"};
@@ -299,7 +299,8 @@ static int put_setting(struct vxc_buffer *out, const char *name, const char *val
     return rv;
 }
 
-static int encode_contexts(struct vxc_buffer *out, const struct vxc_contexts *contexts)
+[[nodiscard]] static int encode_contexts(struct vxc_buffer *out,
+                                         const struct vxc_contexts *contexts)
 {
     static const char head[] = "# Written by \"vxc context\", which keeps no comments.\n";
     int rv = vxc_buffer_append(out, head, sizeof head - 1);
@@ -335,7 +336,8 @@ static bool write_all(int fd, struct vxc_slice text)
 }
 
 /* Replaces the file atomically. If `path` is a symbolic link, replaces its target. */
-static int replace_file(const char *path, struct vxc_slice text, struct vxc_error *err)
+[[nodiscard]] static int replace_file(const char *path, struct vxc_slice text,
+                                      struct vxc_error *err)
 {
     char *real = realpath(path, NULL);
     char *temporary = vxc_format("%s.XXXXXX", real != NULL ? real : path);

@@ -47,11 +47,12 @@ struct vxc_contexts {
 
 /* Reads the file; a missing one has no contexts. Returns VXC_EINVAL if it is unreadable or invalid.
  * Free `contexts` in either case. */
-int vxc_contexts_read(struct vxc_contexts *contexts, struct vxc_error *err);
+[[nodiscard]] int vxc_contexts_read(struct vxc_contexts *contexts, struct vxc_error *err);
 /* Like vxc_contexts_read(), but locks out other writers until `contexts` is freed. */
-int vxc_contexts_read_for_update(struct vxc_contexts *contexts, struct vxc_error *err);
+[[nodiscard]] int vxc_contexts_read_for_update(struct vxc_contexts *contexts,
+                                               struct vxc_error *err);
 /* Replaces the file atomically. */
-int vxc_contexts_write(const struct vxc_contexts *contexts, struct vxc_error *err);
+[[nodiscard]] int vxc_contexts_write(const struct vxc_contexts *contexts, struct vxc_error *err);
 void vxc_contexts_free(struct vxc_contexts *contexts);
 
 const struct vxc_context *vxc_contexts_find(const struct vxc_contexts *contexts, const char *name);

@@ -126,7 +126,7 @@ static bool select_row(struct vxc_cli *cli, void *data, struct vxc_bytes first,
     return true;
 }
 
-static int list_pages(struct listing *l, const struct vxc_request *request)
+[[nodiscard]] static int list_pages(struct listing *l, const struct vxc_request *request)
 {
     const bool has_keys = l->cli->command->show < VXC_SHOW_OBJECTS;
     unsigned position = 0;
@@ -146,7 +146,7 @@ static int list_pages(struct listing *l, const struct vxc_request *request)
     return rv;
 }
 
-static int list_with_ttls(struct listing *l, const struct vxc_request *request)
+[[nodiscard]] static int list_with_ttls(struct listing *l, const struct vxc_request *request)
 {
     struct vxc_source source;
     int rv = vxc_source_open(l->cli, &source);

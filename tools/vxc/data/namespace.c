@@ -38,8 +38,8 @@ static void add_name(struct namespace_names *names, struct vxc_bytes name)
     }
 }
 
-static int find_namespace(struct vxc_cli *cli, struct vxc_slice wanted,
-                          struct namespace_names *names, bool *found)
+[[nodiscard]] static int find_namespace(struct vxc_cli *cli, struct vxc_slice wanted,
+                                        struct namespace_names *names, bool *found)
 {
     struct vxc_request request = vxc_request(VXC_CALL_NAMESPACE_LIST);
     uint8_t cursor[CURSOR_SIZE_MAX];
@@ -91,7 +91,7 @@ static bool has_namespace_name(const struct vxc_cli *cli)
 }
 
 /* A user with per-namespace grants cannot distinguish a missing namespace from a forbidden one. */
-static int fail_missing_or_forbidden(const struct vxc_cli *cli, const char *name)
+[[nodiscard]] static int fail_missing_or_forbidden(const struct vxc_cli *cli, const char *name)
 {
     struct vxc_buffer shown = {0};
 
@@ -104,7 +104,8 @@ static int fail_missing_or_forbidden(const struct vxc_cli *cli, const char *name
     return VXC_EXIT_REFUSED;
 }
 
-static int check_exists(struct vxc_cli *cli, bool must_be_visible, bool *namespace_missing)
+[[nodiscard]] static int check_exists(struct vxc_cli *cli, bool must_be_visible,
+                                      bool *namespace_missing)
 {
     const char *name = cli->value[VXC_OPTION_NAMESPACE];
     struct namespace_names names = {.count = 0};

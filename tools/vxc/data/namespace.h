@@ -11,13 +11,13 @@
 /* Called before a command runs. Prints a message and sets *namespace_missing if the command only
  * reads or removes and the namespace does not exist. Returns 0, or an exit status after a
  * message. */
-int vxc_namespace_apply_option(struct vxc_cli *cli, bool *namespace_missing);
+[[nodiscard]] int vxc_namespace_apply_option(struct vxc_cli *cli, bool *namespace_missing);
 
 /* Like vxc_namespace_apply_option(), but always checks for existence. */
-int vxc_namespace_check_exists(struct vxc_cli *cli, bool *namespace_missing);
+[[nodiscard]] int vxc_namespace_check_exists(struct vxc_cli *cli, bool *namespace_missing);
 /* Like vxc_namespace_check_exists(), but fails if the user's grants hide whether the namespace
  * exists, because connecting to it could then create it. */
-int vxc_namespace_require_visible(struct vxc_cli *cli, bool *namespace_missing);
+[[nodiscard]] int vxc_namespace_require_visible(struct vxc_cli *cli, bool *namespace_missing);
 
 /* Whether the command only reads or removes, so that it must not create the namespace. */
 bool vxc_namespace_must_not_create(const struct vxc_cli *cli);
@@ -26,12 +26,12 @@ bool vxc_namespace_must_not_create(const struct vxc_cli *cli);
 const char *vxc_namespace_filter(const struct vxc_cli *cli);
 
 /* Prints the command's result for a missing namespace. Returns the exit status. */
-int vxc_namespace_show_empty_result(struct vxc_cli *cli);
+[[nodiscard]] int vxc_namespace_show_empty_result(struct vxc_cli *cli);
 /* Prints a single-request command's empty result (simple.c), after validating its arguments. */
-int vxc_simple_show_empty_result(struct vxc_cli *cli);
+[[nodiscard]] int vxc_simple_show_empty_result(struct vxc_cli *cli);
 
 /* Makes the first argument the namespace of the command; it overrides that of a context or a shell.
  * Returns 0, or an exit status after a message. */
-int vxc_namespace_set_from_argument(struct vxc_cli *cli);
+[[nodiscard]] int vxc_namespace_set_from_argument(struct vxc_cli *cli);
 
 #endif

@@ -40,7 +40,7 @@ static int run_namespace_import(struct vxc_cli *cli)
 }
 
 /* Each request examines a bounded number of objects, so other writes proceed in between. */
-static int prune_all(struct vxc_cli *cli, int64_t *destroyed)
+[[nodiscard]] static int prune_all(struct vxc_cli *cli, int64_t *destroyed)
 {
     struct vxc_request request = vxc_request(VXC_CALL_NAMESPACE_PRUNE);
     struct vxc_buffer cursor = {0};

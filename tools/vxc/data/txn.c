@@ -22,8 +22,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-static int put_reply(struct vxc_buffer *out, bool decodes, const struct vxc_request *call,
-                     const struct vxc_reply *reply)
+[[nodiscard]] static int put_reply(struct vxc_buffer *out, bool decodes,
+                                   const struct vxc_request *call, const struct vxc_reply *reply)
 {
     const struct vxc_slice value = vxc_slice(reply->value.data, reply->value.size);
     char text[64];
@@ -47,7 +47,8 @@ static int put_reply(struct vxc_buffer *out, bool decodes, const struct vxc_requ
 }
 
 /* With `namespace_missing`, prints the replies that an empty namespace would give. */
-static int show_replies(struct vxc_txn *t, struct vxc_reply *reply, bool namespace_missing)
+[[nodiscard]] static int show_replies(struct vxc_txn *t, struct vxc_reply *reply,
+                                      bool namespace_missing)
 {
     const size_t branch = reply->found ? 0 : 1;
     struct vxc_buffer out = {0};
@@ -111,7 +112,7 @@ static bool holds_in_empty_namespace(const struct vxc_condition_on *c)
     }
 }
 
-static int show_empty_result(struct vxc_txn *t)
+[[nodiscard]] static int show_empty_result(struct vxc_txn *t)
 {
     struct vxc_reply reply = {.found = true};
 
@@ -123,7 +124,8 @@ static int show_empty_result(struct vxc_txn *t)
 
 /* ---- the command ---- */
 
-static int encode_condition(struct vxc_typed *typed, struct vxc_condition_on *condition)
+[[nodiscard]] static int encode_condition(struct vxc_typed *typed,
+                                          struct vxc_condition_on *condition)
 {
     struct vxc_request read = vxc_request(condition->target);
     struct vxc_bytes *key = condition->target == VXC_CALL_SET_CONTAINS ? &read.value : &read.key;
@@ -140,8 +142,9 @@ static int encode_condition(struct vxc_typed *typed, struct vxc_condition_on *co
 
 /* Encodes the operations for --type. Without it, checks on a terminal that Vert.x could read the
  * writes. */
-static int encode_and_check_operations(struct vxc_txn *t, struct vxc_typed *typed,
-                                       uint64_t lost_ttls_ms[2][VXC_TRANSACTION_OPS_MAX])
+[[nodiscard]] static int
+encode_and_check_operations(struct vxc_txn *t, struct vxc_typed *typed,
+                            uint64_t lost_ttls_ms[2][VXC_TRANSACTION_OPS_MAX])
 {
     int rv = 0;
 
@@ -162,7 +165,7 @@ static int encode_and_check_operations(struct vxc_txn *t, struct vxc_typed *type
     return rv;
 }
 
-static int execute(struct vxc_txn *t, struct vxc_typed *typed)
+[[nodiscard]] static int execute(struct vxc_txn *t, struct vxc_typed *typed)
 {
     struct vxc_request request = vxc_request(VXC_CALL_TRANSACTION);
     uint64_t lost_ttls_ms[2][VXC_TRANSACTION_OPS_MAX];

@@ -254,7 +254,7 @@ static void finish_line(struct watcher *w)
 
 /* ---- the command ---- */
 
-static int parse_watch_kind(struct vxc_cli *cli, size_t *kind)
+[[nodiscard]] static int parse_watch_kind(struct vxc_cli *cli, size_t *kind)
 {
     const char *words[KINDS_COUNT];
 
@@ -280,7 +280,8 @@ static int parse_watch_kind(struct vxc_cli *cli, size_t *kind)
 }
 
 /* Adds the type tag to the watched key: with --type, or on a terminal for a Vert.x collection. */
-static int resolve_key(struct vxc_typed *typed, size_t kind, struct vxc_request *watch)
+[[nodiscard]] static int resolve_key(struct vxc_typed *typed, size_t kind,
+                                     struct vxc_request *watch)
 {
     struct vxc_request read = vxc_request(kinds[kind].contains);
     struct vxc_bytes *key = read.operation == VXC_CALL_SET_CONTAINS ? &read.value : &read.key;
@@ -307,7 +308,7 @@ static int resolve_key(struct vxc_typed *typed, size_t kind, struct vxc_request 
     return rv;
 }
 
-static int add_watch(struct vxc_typed *typed, size_t kind)
+[[nodiscard]] static int add_watch(struct vxc_typed *typed, size_t kind)
 {
     struct vxc_cli *cli = typed->cli;
     struct vxc_request request = vxc_request(VXC_CALL_WATCH_ADD);
@@ -348,7 +349,7 @@ static int64_t report_outage(struct watcher *w)
 }
 
 /* Runs until --count is reached, a signal arrives or the session ends. Returns the exit status. */
-static int watch(struct watcher *w, int signals)
+[[nodiscard]] static int watch(struct watcher *w, int signals)
 {
     struct signalfd_siginfo info;
 

@@ -115,7 +115,7 @@ static void add_host_diagnostics(struct debug_bundle *g)
     }
 }
 
-static int gather_diagnostics(struct debug_bundle *g)
+[[nodiscard]] static int gather_diagnostics(struct debug_bundle *g)
 {
     struct vxc_status_poll *status_poll = &g->doctor.status_poll;
     int rv = vxc_doctor_run_checks(&g->doctor, g->cli);
@@ -145,7 +145,8 @@ static int gather_diagnostics(struct debug_bundle *g)
 
 /* ---- writing ---- */
 
-static int open_archive(const struct debug_bundle *g, struct vxc_atomic_file *file, int *fd)
+[[nodiscard]] static int open_archive(const struct debug_bundle *g, struct vxc_atomic_file *file,
+                                      int *fd)
 {
     struct vxc_error err = {0};
     struct stat status;
@@ -173,7 +174,7 @@ static int open_archive(const struct debug_bundle *g, struct vxc_atomic_file *fi
     return 0;
 }
 
-static int write_archive(struct debug_bundle *g, int fd)
+[[nodiscard]] static int write_archive(struct debug_bundle *g, int fd)
 {
     struct vxc_archive *archive = vxc_archive_begin(fd, g->directory);
     int error;

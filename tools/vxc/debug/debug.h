@@ -19,7 +19,7 @@ struct vxc_archive;
 struct vxc_archive *vxc_archive_begin(int fd, const char *directory);
 void vxc_archive_add(struct vxc_archive *archive, const char *name, struct vxc_slice bytes);
 /* Finishes and frees the archive. Returns 0, or the errno of the first failed write. */
-int vxc_archive_end(struct vxc_archive *archive);
+[[nodiscard]] int vxc_archive_end(struct vxc_archive *archive);
 
 /* ---- collectors; each runs in a subprocess, and `data` is a struct vxc_doctor ---- */
 

@@ -61,7 +61,7 @@ static bool find_server(struct vxc_doctor *d)
     return found;
 }
 
-static int put_option(struct vxc_buffer *out, const char *option, const char *value)
+[[nodiscard]] static int put_option(struct vxc_buffer *out, const char *option, const char *value)
 {
     int rv = vxc_buffer_append(out, option, strlen(option));
 
@@ -69,7 +69,7 @@ static int put_option(struct vxc_buffer *out, const char *option, const char *va
 }
 
 /* Builds the command prefix with which suggested commands reach the same cluster. */
-static int build_command_prefix(struct vxc_doctor *d)
+[[nodiscard]] static int build_command_prefix(struct vxc_doctor *d)
 {
     const struct vxc_cli *cli = d->cli;
     struct vxc_buffer line = {0};
@@ -96,7 +96,7 @@ static int build_command_prefix(struct vxc_doctor *d)
     return d->command_prefix != NULL ? 0 : vxc_cli_fail_code(cli, VXC_ENOMEM, "");
 }
 
-static int poll_members(struct vxc_doctor *d)
+[[nodiscard]] static int poll_members(struct vxc_doctor *d)
 {
     const int rv = vxc_poll_once(d->cli, &d->members, &d->status_poll);
 

@@ -41,10 +41,10 @@ struct vxc_doctor {
 
 /* Runs all checks. Returns 0, or an exit status after printing the error. Call vxc_doctor_free() in
  * either case. */
-int vxc_doctor_run_checks(struct vxc_doctor *d, struct vxc_cli *cli);
+[[nodiscard]] int vxc_doctor_run_checks(struct vxc_doctor *d, struct vxc_cli *cli);
 /* Returns `status`, unless the cluster denied access: then prints that error and returns its exit
  * status. */
-int vxc_doctor_exit_status(const struct vxc_doctor *d, int status);
+[[nodiscard]] int vxc_doctor_exit_status(const struct vxc_doctor *d, int status);
 void vxc_doctor_free(struct vxc_doctor *d);
 /* Returns {"findings":[…],"well":[…],"unknown":[…]}, with findings sorted by severity. The lists
  * share their elements with `d`. */
@@ -72,7 +72,7 @@ struct vxc_doctor_size_text vxc_doctor_size_text(uint64_t bytes);
 
 /* Finds the data directory, the cluster and the local node. Returns 0, or an exit status after
  * printing the error. */
-int vxc_doctor_find_node_and_cluster(struct vxc_doctor *d);
+[[nodiscard]] int vxc_doctor_find_node_and_cluster(struct vxc_doctor *d);
 /* The default data directories; ends with NULL. */
 extern const char *const vxc_doctor_default_directories[];
 /* Reads the first line of a file in a data directory; false if it is missing or empty. */
@@ -80,7 +80,7 @@ bool vxc_doctor_read_line(const char *data, const char *name, char *line, size_t
 
 /* Finds a server and polls the status of all members, with a short timeout (connect.c). Returns 0,
  * or an exit status after printing the error. */
-int vxc_doctor_poll_cluster(struct vxc_doctor *d);
+[[nodiscard]] int vxc_doctor_poll_cluster(struct vxc_doctor *d);
 
 /* ---- the checks ---- */
 

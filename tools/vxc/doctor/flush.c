@@ -59,7 +59,7 @@ static void lower_io_priority(void)
                   CLASS_BEST_EFFORT << CLASS_SHIFT | IO_PRIORITY_LOWEST);
 }
 
-static int write_blocks(int fd, unsigned timeout_ms, struct flush_stats *f)
+[[nodiscard]] static int write_blocks(int fd, unsigned timeout_ms, struct flush_stats *f)
 {
     const struct vxc_clock *clock = vxc_clock_system();
     const uint64_t until_ms = vxc_clock_ms(clock) + timeout_ms / TIMEOUT_DIVISOR;

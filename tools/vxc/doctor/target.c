@@ -215,7 +215,7 @@ static bool find_local_member(struct vxc_doctor *d)
     return false;
 }
 
-static int find_data_directory(struct vxc_doctor *d)
+[[nodiscard]] static int find_data_directory(struct vxc_doctor *d)
 {
     const char *given = d->cli->value[VXC_OPTION_DATA];
     struct stat st;
@@ -283,7 +283,7 @@ static int find_only_process(void)
 }
 
 /* Makes the path absolute and quotes it, so that suggested commands work from any directory. */
-static int resolve_data_directory(struct vxc_doctor *d)
+[[nodiscard]] static int resolve_data_directory(struct vxc_doctor *d)
 {
     char absolute[PATH_MAX];
     struct vxc_buffer word = {0};

@@ -65,7 +65,8 @@ struct size_simulation {
 };
 
 /* Records an item's size. *previous is its old size, or -1 if it is new. */
-static int record_size(struct size_simulation *s, uint64_t item, uint64_t size, int64_t *previous)
+[[nodiscard]] static int record_size(struct size_simulation *s, uint64_t item, uint64_t size,
+                                     int64_t *previous)
 {
     uint64_t stored = 0;
     const int error = vxc_size_table_swap(&s->items, item, size + 1, &stored);
@@ -78,8 +79,8 @@ static int record_size(struct size_simulation *s, uint64_t item, uint64_t size, 
                                      vxc_temporary_directory(), strerror(error));
 }
 
-static int record_element(struct size_simulation *s, struct vxc_slice key, struct vxc_slice value,
-                          int64_t *previous)
+[[nodiscard]] static int record_element(struct size_simulation *s, struct vxc_slice key,
+                                        struct vxc_slice value, int64_t *previous)
 {
     const uint64_t item = vxc_fingerprint(s->object, key);
 
@@ -114,7 +115,7 @@ static int on_removed_object(void *data, enum vxc_entry_kind kind, struct vxc_sl
 }
 
 /* At an object's first line: loads the items that will remain, or counts its creation. */
-static int load_object(struct size_simulation *s, struct vxc_slice name)
+[[nodiscard]] static int load_object(struct size_simulation *s, struct vxc_slice name)
 {
     static const int calls[] = {[VXC_ENTRY_OF_MAP] = VXC_CALL_MAP_SIZE,
                                 [VXC_ENTRY_OF_SET] = VXC_CALL_SET_SIZE,
@@ -166,7 +167,8 @@ static int on_line(void *data, const struct vxc_entry_line *line)
     return rv;
 }
 
-static int simulate_peak_growth(struct vxc_import_input *input, struct vxc_import_size *peak)
+[[nodiscard]] static int simulate_peak_growth(struct vxc_import_input *input,
+                                              struct vxc_import_size *peak)
 {
     struct size_simulation s = {.input = input, .peak = {NO_GROWTH, NO_GROWTH}};
     int rv = vxc_source_open(input->cli, &s.source);
@@ -229,7 +231,7 @@ static bool primary_rejects_growth(const struct vxc_import_input *input)
 }
 
 /* Reads the limits from the primary, to which the session has connected the client. */
-static int read_capacity(const struct vxc_import_input *input, struct capacity *c)
+[[nodiscard]] static int read_capacity(const struct vxc_import_input *input, struct capacity *c)
 {
     struct vxc_cli *cli = input->cli;
     struct vxc_request request = vxc_request(VXC_CALL_STATUS);
@@ -260,7 +262,8 @@ static int read_capacity(const struct vxc_import_input *input, struct capacity *
     return vxc_cli_select_rows(cli, &request, &c->usage, on_limit);
 }
 
-static int wait_and_reread_capacity(const struct vxc_import_input *input, struct capacity *c)
+[[nodiscard]] static int wait_and_reread_capacity(const struct vxc_import_input *input,
+                                                  struct capacity *c)
 {
     int rv;
 
@@ -269,8 +272,8 @@ static int wait_and_reread_capacity(const struct vxc_import_input *input, struct
     return rv != 0 ? rv : read_capacity(input, c);
 }
 
-static int fail_if_exceeded(const struct vxc_cli *cli, const struct capacity *c,
-                            struct vxc_import_size peak)
+[[nodiscard]] static int fail_if_exceeded(const struct vxc_cli *cli, const struct capacity *c,
+                                          struct vxc_import_size peak)
 {
     if (exceeds_resource_limit(c->usage, peak.usage)) {
         return vxc_cli_fail(

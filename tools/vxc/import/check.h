@@ -21,17 +21,19 @@ void vxc_import_size_add(struct vxc_import_size *size, const struct vxc_import_i
 
 /* Checks the namespace limit, the state quota and the primary's disk space. `at_most` is the sum
  * over all validated lines. */
-int vxc_import_check_capacity(struct vxc_import_input *input, struct vxc_import_size at_most);
+[[nodiscard]] int vxc_import_check_capacity(struct vxc_import_input *input,
+                                            struct vxc_import_size at_most);
 
 /* After --replace has removed data, waits briefly until the primary has reclaimed the disk space.
  * The client must wait because a primary that has just rejected a write does not delay further
  * writes until the space is free. */
-int vxc_import_await_space(struct vxc_import_input *input, struct vxc_import_size at_most);
+[[nodiscard]] int vxc_import_await_space(struct vxc_import_input *input,
+                                         struct vxc_import_size at_most);
 
 /* ---- permission.c ---- */
 
 /* Checks the write permission for every object that the import writes or removes. */
-int vxc_import_check_permission(struct vxc_import_input *input);
+[[nodiscard]] int vxc_import_check_permission(struct vxc_import_input *input);
 
 /* ---- lines without valid type tags ---- */
 
@@ -40,8 +42,8 @@ int vxc_import_check_permission(struct vxc_import_input *input);
 bool vxc_import_note_untagged_line(struct vxc_buffer *list, const struct vxc_import_input *input,
                                    const struct vxc_entry_line *line);
 /* Samples each line's object, and refuses or warns as typed/guard.h describes. */
-int vxc_import_check_untagged_lines(const struct vxc_buffer *list,
-                                    const struct vxc_import_input *input);
+[[nodiscard]] int vxc_import_check_untagged_lines(const struct vxc_buffer *list,
+                                                  const struct vxc_import_input *input);
 void vxc_import_free_untagged_lines(struct vxc_buffer *list);
 
 #endif

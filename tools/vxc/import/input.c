@@ -64,13 +64,13 @@ struct vxc_request vxc_import_request_of(const struct vxc_import_input *in,
     return request;
 }
 
-static int fail_line(const struct vxc_import_input *in, int status, const char *what)
+[[nodiscard]] static int fail_line(const struct vxc_import_input *in, int status, const char *what)
 {
     return vxc_cli_fail(in->cli, status, "line %" PRIu64 ": %s", in->lines.number, what);
 }
 
-static int parse_line(struct vxc_import_input *in, struct vxc_slice text,
-                      struct vxc_entry_line *line)
+[[nodiscard]] static int parse_line(struct vxc_import_input *in, struct vxc_slice text,
+                                    struct vxc_entry_line *line)
 {
     const struct vxc_buffer *b = &in->lines.buffer;
 
@@ -118,8 +118,8 @@ int vxc_import_input_next(struct vxc_import_input *in, struct vxc_entry_line *li
     return parse_line(in, text, line);
 }
 
-static int process_buffered_lines(struct vxc_import_input *in, void *data,
-                                  vxc_import_line_cb on_line)
+[[nodiscard]] static int process_buffered_lines(struct vxc_import_input *in, void *data,
+                                                vxc_import_line_cb on_line)
 {
     bool has_line = true;
     int rv = 0;
@@ -161,7 +161,7 @@ int vxc_import_check_signal(const struct vxc_import_input *in)
 
 /* ---- reading ---- */
 
-static int fail_io(const struct vxc_import_input *in)
+[[nodiscard]] static int fail_io(const struct vxc_import_input *in)
 {
     return vxc_cli_fail(in->cli, VXC_EXIT_USAGE, "%s: %s",
                         strcmp(in->path, "-") == 0 ? "standard input" : in->path,
@@ -216,7 +216,7 @@ int vxc_import_input_replay(struct vxc_import_input *in, void *data, vxc_import_
 
 /* ---- a pipe ---- */
 
-static int fail_spool(const struct vxc_import_input *in, int error)
+[[nodiscard]] static int fail_spool(const struct vxc_import_input *in, int error)
 {
     return vxc_cli_fail(in->cli, VXC_EXIT_REFUSED,
                         "cannot copy the input to a temporary file in %s: %s; set TMPDIR to a "
@@ -229,7 +229,7 @@ struct spool {
     int error; /* errno to report when size_max is exceeded */
 };
 
-static int open_spool(struct vxc_import_input *in, struct spool *spool)
+[[nodiscard]] static int open_spool(struct vxc_import_input *in, struct spool *spool)
 {
     *spool = (struct spool){.size_max = UINT64_MAX, .error = ENOSPC};
     in->spool_fd = vxc_unnamed_file_open_in_tmpdir();
@@ -241,7 +241,7 @@ static int open_spool(struct vxc_import_input *in, struct spool *spool)
 }
 
 /* Appends available pipe data to the spool file, and reads it back. */
-static int spool_chunk(struct vxc_import_input *in)
+[[nodiscard]] static int spool_chunk(struct vxc_import_input *in)
 {
     uint8_t piece[COPY_SIZE];
     const ssize_t size = read(in->fd, piece, sizeof piece);
@@ -258,7 +258,8 @@ static int spool_chunk(struct vxc_import_input *in)
     return vxc_import_input_read(in);
 }
 
-static int validate_pipe(struct vxc_import_input *in, void *data, vxc_import_line_cb on_line)
+[[nodiscard]] static int validate_pipe(struct vxc_import_input *in, void *data,
+                                       vxc_import_line_cb on_line)
 {
     struct spool spool;
     int rv = open_spool(in, &spool);

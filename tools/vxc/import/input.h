@@ -45,30 +45,32 @@ struct vxc_import_input {
 typedef int (*vxc_import_line_cb)(void *data, const struct vxc_entry_line *line);
 
 /* The caller must close the input even if opening fails. */
-int vxc_import_input_open(struct vxc_import_input *input);
+[[nodiscard]] int vxc_import_input_open(struct vxc_import_input *input);
 void vxc_import_input_close(struct vxc_import_input *input);
 
 /* Runs the first pass, unless the input is a stream. Fails on an invalid line, truncation or a
  * signal. Needs no connection. */
-int vxc_import_input_validate(struct vxc_import_input *input, void *data,
-                              vxc_import_line_cb on_line);
+[[nodiscard]] int vxc_import_input_validate(struct vxc_import_input *input, void *data,
+                                            vxc_import_line_cb on_line);
 /* Reads the input again. Not for streams. */
-int vxc_import_input_replay(struct vxc_import_input *input, void *data, vxc_import_line_cb on_line);
+[[nodiscard]] int vxc_import_input_replay(struct vxc_import_input *input, void *data,
+                                          vxc_import_line_cb on_line);
 
 /* Starts the final pass, which writes the data. Then call vxc_import_input_next() for each line,
  * and vxc_import_input_read() whenever no line is buffered and lines.fd is readable. */
-int vxc_import_input_rewind(struct vxc_import_input *input);
-int vxc_import_input_read(struct vxc_import_input *input);
+[[nodiscard]] int vxc_import_input_rewind(struct vxc_import_input *input);
+[[nodiscard]] int vxc_import_input_read(struct vxc_import_input *input);
 /* line->object stays NULL if no complete line is buffered. Free the line in any case. */
-int vxc_import_input_next(struct vxc_import_input *input, struct vxc_entry_line *line);
+[[nodiscard]] int vxc_import_input_next(struct vxc_import_input *input,
+                                        struct vxc_entry_line *line);
 /* After the last line: fails if the input was truncated, or is empty and must not be. */
-int vxc_import_input_check_end(const struct vxc_import_input *input);
+[[nodiscard]] int vxc_import_input_check_end(const struct vxc_import_input *input);
 
 /* After an invalid line: prints a command that converts the input, if one is known. */
 void vxc_import_input_print_remedy(const struct vxc_import_input *input);
 
 /* Fails if a signal has arrived. */
-int vxc_import_check_signal(const struct vxc_import_input *input);
+[[nodiscard]] int vxc_import_check_signal(const struct vxc_import_input *input);
 
 /* The name of the map, set, multimap or counter that a line writes to. */
 struct vxc_bytes vxc_import_name_of(const struct vxc_import_input *input,

@@ -19,7 +19,8 @@ struct name_batch {
     size_t count;
 };
 
-static int probe_write_permission(struct vxc_cli *cli, const struct vxc_buffer *names, size_t count)
+[[nodiscard]] static int probe_write_permission(struct vxc_cli *cli, const struct vxc_buffer *names,
+                                                size_t count)
 {
     struct vxc_request request = vxc_request(VXC_CALL_TRANSACTION);
     struct vxc_request calls[BATCH_NAMES_MAX];
@@ -34,7 +35,7 @@ static int probe_write_permission(struct vxc_cli *cli, const struct vxc_buffer *
     return vxc_client_call(cli->client, &request, &cli->last_reply);
 }
 
-static int fail_denied(struct vxc_cli *cli, const struct vxc_buffer *name)
+[[nodiscard]] static int fail_denied(struct vxc_cli *cli, const struct vxc_buffer *name)
 {
     struct vxc_buffer shown = {0};
     int status;
@@ -48,7 +49,7 @@ static int fail_denied(struct vxc_cli *cli, const struct vxc_buffer *name)
     return status;
 }
 
-static int check_batch_permissions(struct name_batch *b)
+[[nodiscard]] static int check_batch_permissions(struct name_batch *b)
 {
     struct vxc_cli *cli = b->input->cli;
     const size_t count = b->count;
@@ -64,7 +65,7 @@ static int check_batch_permissions(struct name_batch *b)
                           : vxc_import_check_signal(b->input);
 }
 
-static int add_name(struct name_batch *b, struct vxc_slice name)
+[[nodiscard]] static int add_name(struct name_batch *b, struct vxc_slice name)
 {
     int rv;
 

@@ -45,7 +45,7 @@ static struct vxc_size_slot *find(const struct vxc_size_table *t, uint64_t finge
 }
 
 /* The blocks are allocated first: a write to a hole on a full disk would raise SIGBUS. */
-static int mmap_slots(struct vxc_size_table *t)
+[[nodiscard]] static int mmap_slots(struct vxc_size_table *t)
 {
     const size_t size = t->capacity * sizeof *t->slots;
     int fd = -1;
@@ -66,7 +66,7 @@ static int mmap_slots(struct vxc_size_table *t)
     return error;
 }
 
-static int grow(struct vxc_size_table *t)
+[[nodiscard]] static int grow(struct vxc_size_table *t)
 {
     struct vxc_size_table larger = {.capacity = t->capacity == 0 ? CAPACITY_MIN : 2 * t->capacity,
                                     .count = t->count};

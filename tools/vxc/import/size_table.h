@@ -18,8 +18,8 @@ struct vxc_size_table {
 uint64_t vxc_fingerprint(uint64_t seed, struct vxc_slice field);
 
 /* Stores a nonzero size and sets *previous to the old one, or 0. Returns 0 or an errno value. */
-int vxc_size_table_swap(struct vxc_size_table *table, uint64_t fingerprint, uint64_t size,
-                        uint64_t *previous);
+[[nodiscard]] int vxc_size_table_swap(struct vxc_size_table *table, uint64_t fingerprint,
+                                      uint64_t size, uint64_t *previous);
 void vxc_size_table_free(struct vxc_size_table *table);
 
 #endif

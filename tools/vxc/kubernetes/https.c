@@ -31,8 +31,8 @@ static int remaining_ms(const struct vxc_https_request *r)
 
 /* Finds a server address that accepts connections, by making a test connection. libevent itself
  * tries only the first address of a host name, and cannot take over an existing connection. */
-static int find_reachable_address(const struct vxc_https_request *r, char host[NI_MAXHOST],
-                                  struct vxc_error *err)
+[[nodiscard]] static int find_reachable_address(const struct vxc_https_request *r,
+                                                char host[NI_MAXHOST], struct vxc_error *err)
 {
     union vxc_address peer;
     socklen_t size = sizeof peer;
@@ -129,8 +129,8 @@ static bool send_and_wait(struct https_exchange *x, struct evhttp_connection *co
     return true;
 }
 
-static int explain_failure(const struct https_exchange *x, const struct vxc_tls_stream *tls,
-                           struct vxc_error *err)
+[[nodiscard]] static int explain_failure(const struct https_exchange *x,
+                                         const struct vxc_tls_stream *tls, struct vxc_error *err)
 {
     if (vxc_tls_stream_certificate_error(tls)[0] != '\0') {
         return vxc_error_set(err, VXC_EPROTO, "the server's certificate is not trusted: %s",

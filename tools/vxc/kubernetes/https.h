@@ -30,7 +30,7 @@ struct vxc_http_response {
 /* The caller zeroes *response, and frees its body in any case. VXC_ECLOSED: the connection failed
  * or timed out, and the request may have been executed; VXC_EPROTO: an untrusted server or an
  * invalid or oversized response; VXC_ENOMEM. */
-int vxc_https_exchange(const struct vxc_https_request *request, struct vxc_http_response *response,
-                       struct vxc_error *err);
+[[nodiscard]] int vxc_https_exchange(const struct vxc_https_request *request,
+                                     struct vxc_http_response *response, struct vxc_error *err);
 
 #endif

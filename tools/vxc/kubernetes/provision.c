@@ -33,7 +33,7 @@ struct provision {
 
 /* ---- the contents of a Secret ---- */
 
-static int no_memory(struct provision *p)
+[[nodiscard]] static int no_memory(struct provision *p)
 {
     return vxc_error_set(&p->err, VXC_ENOMEM, "out of memory");
 }
@@ -70,8 +70,9 @@ static json_t *encode_base64(struct vxc_slice bytes)
 }
 
 /* Appends the value of `key` in the data of the Secret `name`. */
-static int decode_secret_value(struct provision *p, const char *name, const json_t *data,
-                               const char *key, struct vxc_buffer *out)
+[[nodiscard]] static int decode_secret_value(struct provision *p, const char *name,
+                                             const json_t *data, const char *key,
+                                             struct vxc_buffer *out)
 {
     const char *text = text_of(data, key);
     const int rv = text[0] == '\0' ? VXC_EINVAL : vxc_base64_decode(vxc_slice_of_string(text), out);
@@ -112,8 +113,9 @@ static bool is_patch_applied(const json_t *object, json_t *patch)
 /* Queues the write, if one is needed, that gives a Secret these keys and annotations. `existing`
  * and `extra_annotations` may be NULL. Takes ownership of `creation`, the fields that only a new
  * Secret gets. */
-static int ensure_secret(struct provision *p, const char *name, const json_t *existing,
-                         json_t *data, json_t *extra_annotations, json_t *creation)
+[[nodiscard]] static int ensure_secret(struct provision *p, const char *name,
+                                       const json_t *existing, json_t *data,
+                                       json_t *extra_annotations, json_t *creation)
 {
     json_t *annotations = json_copy(p->annotations);
     json_t *write = json_pack("{s:{s:s,s:O},s:O}", "metadata", "name", name, "annotations",
@@ -144,7 +146,7 @@ static int ensure_secret(struct provision *p, const char *name, const json_t *ex
     return failed ? no_memory(p) : 0;
 }
 
-static int plan_cluster_secret(struct provision *p, const char *name)
+[[nodiscard]] static int plan_cluster_secret(struct provision *p, const char *name)
 {
     unsigned char random[RANDOM_SIZE];
     char text[HEX_SIZE];
@@ -171,7 +173,7 @@ static int plan_cluster_secret(struct provision *p, const char *name)
 
 /* Adds a CA to the trusted ones; the first becomes the issuer. As in the chart, the fingerprint is
  * computed from the base64 text. */
-static int trust_authority(struct provision *p, const char *name, const json_t *data)
+[[nodiscard]] static int trust_authority(struct provision *p, const char *name, const json_t *data)
 {
     const char *certificate = text_of(data, "tls.crt");
     unsigned char digest[SHA256_DIGEST_LENGTH];
@@ -193,7 +195,7 @@ static int trust_authority(struct provision *p, const char *name, const json_t *
     return json_array_append_new(p->fingerprints, json_string(fingerprint)) == 0 ? 0 : no_memory(p);
 }
 
-static int plan_authority(struct provision *p, const char *name)
+[[nodiscard]] static int plan_authority(struct provision *p, const char *name)
 {
     struct vxc_tls_key_pair pair = {0};
     json_t *data = NULL;
@@ -220,7 +222,8 @@ static int plan_authority(struct provision *p, const char *name)
 
 /* During a CA rotation, pods see the new files at different times, so the old and new certificates
  * must trust each other. */
-static int check_ca_rotation_is_safe(struct provision *p, const char *name, const json_t *node)
+[[nodiscard]] static int check_ca_rotation_is_safe(struct provision *p, const char *name,
+                                                   const json_t *node)
 {
     const struct vxc_buffer *issuer = &p->issuer.certificate;
     struct vxc_buffer trusted = {0};
@@ -243,8 +246,8 @@ static int check_ca_rotation_is_safe(struct provision *p, const char *name, cons
     return rv;
 }
 
-static int plan_certificate(struct provision *p, const char *name, const char *subject,
-                            bool is_node)
+[[nodiscard]] static int plan_certificate(struct provision *p, const char *name,
+                                          const char *subject, bool is_node)
 {
     json_t *extra_annotations = json_pack("{s:O,s:s}", issuer_key,
                                           json_array_get(p->fingerprints, 0), subject_key, subject);
@@ -284,7 +287,7 @@ static int plan_certificate(struct provision *p, const char *name, const char *s
 /* ---- the plan ---- */
 
 /* Names become part of a request's path. */
-static int check_kubernetes_name(struct provision *p, const char *name)
+[[nodiscard]] static int check_kubernetes_name(struct provision *p, const char *name)
 {
     if (name == NULL || name[0] == '\0' || name[0] == '.' ||
         name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-.")] != '\0') {
@@ -295,7 +298,7 @@ static int check_kubernetes_name(struct provision *p, const char *name)
     return 0;
 }
 
-static int plan_certificates(struct provision *p, json_t *subjects, bool is_node)
+[[nodiscard]] static int plan_certificates(struct provision *p, json_t *subjects, bool is_node)
 {
     const char *name;
     json_t *subject;
@@ -313,7 +316,7 @@ static int plan_certificates(struct provision *p, json_t *subjects, bool is_node
     return rv;
 }
 
-static int read_plan(struct provision *p, const struct vxc_cli *cli, json_t *plan)
+[[nodiscard]] static int read_plan(struct provision *p, const struct vxc_cli *cli, json_t *plan)
 {
     const char *namespace;
     json_error_t why;
@@ -334,7 +337,7 @@ static int read_plan(struct provision *p, const struct vxc_cli *cli, json_t *pla
     return rv != 0 ? rv : vxc_secrets_open(&p->secrets, cli, cli->argv[0], namespace, &p->err);
 }
 
-static int plan_secret_writes(struct provision *p)
+[[nodiscard]] static int plan_secret_writes(struct provision *p)
 {
     int rv = 0;
 
@@ -354,7 +357,7 @@ static int plan_secret_writes(struct provision *p)
     return rv != 0 ? rv : plan_certificates(p, p->node, true);
 }
 
-static int write_planned_secrets(struct provision *p, const struct vxc_cli *cli)
+[[nodiscard]] static int write_planned_secrets(struct provision *p, const struct vxc_cli *cli)
 {
     for (size_t i = 0; i < json_array_size(p->writes); i++) {
         const json_t *write = json_array_get(p->writes, i);
@@ -374,7 +377,7 @@ static int write_planned_secrets(struct provision *p, const struct vxc_cli *cli)
 }
 
 /* Reads all Secrets, and writes what is missing. */
-static int reconcile(struct provision *p, const struct vxc_cli *cli)
+[[nodiscard]] static int reconcile(struct provision *p, const struct vxc_cli *cli)
 {
     int rv;
 

@@ -21,6 +21,6 @@
 struct vxc_cli;
 
 /* Returns the exit status. */
-int vxc_provision_run(struct vxc_cli *cli);
+[[nodiscard]] int vxc_provision_run(struct vxc_cli *cli);
 
 #endif

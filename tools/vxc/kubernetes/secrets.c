@@ -45,7 +45,7 @@ static const struct api_operation create = {"create", EVHTTP_REQ_POST, "applicat
 static const struct api_operation update = {"update", EVHTTP_REQ_PATCH,
                                             "application/merge-patch+json", true};
 
-static int find_server(struct vxc_endpoint *server, struct vxc_error *err)
+[[nodiscard]] static int find_server(struct vxc_endpoint *server, struct vxc_error *err)
 {
     const char *host = getenv("KUBERNETES_SERVICE_HOST");
     const char *port = getenv("KUBERNETES_SERVICE_PORT");
@@ -66,7 +66,8 @@ static int find_server(struct vxc_endpoint *server, struct vxc_error *err)
     return 0;
 }
 
-static int read_token(struct vxc_secrets *s, const char *directory, struct vxc_error *err)
+[[nodiscard]] static int read_token(struct vxc_secrets *s, const char *directory,
+                                    struct vxc_error *err)
 {
     char path[PATH_MAX];
     FILE *file;
@@ -122,7 +123,7 @@ bool vxc_secrets_back_off(const struct vxc_secrets *s, unsigned attempt, uint64_
 }
 
 /* Maps an HTTP status to an error code; VXC_EBUSY is a temporary failure. */
-static int error_code_of_http_status(unsigned status)
+[[nodiscard]] static int error_code_of_http_status(unsigned status)
 {
     switch (status) {
     case STATUS_OK:
@@ -142,8 +143,8 @@ static int error_code_of_http_status(unsigned status)
 }
 
 /* `secret` is NULL for a write. A proxy or a throttling API server responds without JSON. */
-static int parse_response(const struct vxc_http_response *response, json_t **secret,
-                          struct vxc_error *err)
+[[nodiscard]] static int parse_response(const struct vxc_http_response *response, json_t **secret,
+                                        struct vxc_error *err)
 {
     json_t *reply = json_loadb((const char *)response->body.data, response->body.size, 0, NULL);
     const char *message = json_string_value(json_object_get(reply, "message"));
@@ -163,8 +164,9 @@ static int parse_response(const struct vxc_http_response *response, json_t **sec
     return rv;
 }
 
-static int call_api(const struct vxc_secrets *s, const struct api_operation *operation,
-                    const char *name, const json_t *body, json_t **secret, struct vxc_error *err)
+[[nodiscard]] static int call_api(const struct vxc_secrets *s,
+                                  const struct api_operation *operation, const char *name,
+                                  const json_t *body, json_t **secret, struct vxc_error *err)
 {
     char *text = body == NULL ? strdup("") : json_dumps(body, JSON_COMPACT);
     char path[PATH_MAX];

@@ -22,8 +22,9 @@ struct vxc_secrets {
 
 /* Reads the token and ca.crt in `directory` and the API server's address, and starts the --timeout.
  * VXC_EINVAL: one of them is missing or invalid. */
-int vxc_secrets_open(struct vxc_secrets *secrets, const struct vxc_cli *cli, const char *directory,
-                     const char *namespace, struct vxc_error *err);
+[[nodiscard]] int vxc_secrets_open(struct vxc_secrets *secrets, const struct vxc_cli *cli,
+                                   const char *directory, const char *namespace,
+                                   struct vxc_error *err);
 /* Also accepts a zeroed struct, and one that failed to open. */
 void vxc_secrets_close(struct vxc_secrets *secrets);
 
@@ -36,13 +37,13 @@ bool vxc_secrets_back_off(const struct vxc_secrets *secrets, unsigned attempt, u
  * so repeating one that had succeeded gives VXC_ECONFLICT. */
 
 /* Sets *secret to the owned object, or to NULL if it does not exist. */
-int vxc_secrets_get(const struct vxc_secrets *secrets, const char *name, json_t **secret,
-                    struct vxc_error *err);
+[[nodiscard]] int vxc_secrets_get(const struct vxc_secrets *secrets, const char *name,
+                                  json_t **secret, struct vxc_error *err);
 /* VXC_ECONFLICT: the Secret exists. */
-int vxc_secrets_create(const struct vxc_secrets *secrets, const char *name, const json_t *secret,
-                       struct vxc_error *err);
+[[nodiscard]] int vxc_secrets_create(const struct vxc_secrets *secrets, const char *name,
+                                     const json_t *secret, struct vxc_error *err);
 /* Applies a JSON merge patch. VXC_ECONFLICT: its metadata.resourceVersion is out of date. */
-int vxc_secrets_patch(const struct vxc_secrets *secrets, const char *name, const json_t *patch,
-                      struct vxc_error *err);
+[[nodiscard]] int vxc_secrets_patch(const struct vxc_secrets *secrets, const char *name,
+                                    const json_t *patch, struct vxc_error *err);
 
 #endif

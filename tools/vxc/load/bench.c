@@ -21,7 +21,7 @@ static const char *const op_names[] = {
 constexpr unsigned SECONDS_MAX = 86400; /* one day */
 #define OPS_COUNT (sizeof op_names / sizeof op_names[0])
 
-static int find_op(struct vxc_cli *cli, struct vxc_load_options *options)
+[[nodiscard]] static int find_op(struct vxc_cli *cli, struct vxc_load_options *options)
 {
     const char *text = cli->value[VXC_OPTION_OP] == NULL ? "map-put" : cli->value[VXC_OPTION_OP];
     const char *suggestion;
@@ -41,7 +41,7 @@ static int find_op(struct vxc_cli *cli, struct vxc_load_options *options)
 }
 
 /* Accepts a bare number of seconds, or a duration with units. */
-static int read_seconds(struct vxc_cli *cli, uint64_t *seconds)
+[[nodiscard]] static int read_seconds(struct vxc_cli *cli, uint64_t *seconds)
 {
     const char *text = cli->value[VXC_OPTION_SECONDS];
     uint64_t ms;
@@ -57,7 +57,7 @@ static int read_seconds(struct vxc_cli *cli, uint64_t *seconds)
     return 0;
 }
 
-static int read_options(struct vxc_cli *cli, struct vxc_load_options *options)
+[[nodiscard]] static int read_options(struct vxc_cli *cli, struct vxc_load_options *options)
 {
     uint64_t connections, pipeline, value_size, seconds;
     int rv = find_op(cli, options);
@@ -93,8 +93,9 @@ static int read_options(struct vxc_cli *cli, struct vxc_load_options *options)
 /* ---- filling ---- */
 
 /* Checks whether the key has a value of the requested size. */
-static int check_key_value_size(struct vxc_cli *cli, const struct vxc_load_options *options,
-                                uint64_t key, bool *matches)
+[[nodiscard]] static int check_key_value_size(struct vxc_cli *cli,
+                                              const struct vxc_load_options *options, uint64_t key,
+                                              bool *matches)
 {
     struct vxc_request request = vxc_request(VXC_CALL_MAP_GET);
     struct vxc_reply reply;
@@ -117,7 +118,8 @@ static bool uses_map(const struct vxc_load_options *options)
 
 /* Skips the fill if an earlier run used the same key count and value size. The map's size is
  * requested for every workload, because that connects the client to the primary. */
-static int decide_whether_to_fill_map(struct vxc_cli *cli, struct vxc_load_options *options)
+[[nodiscard]] static int decide_whether_to_fill_map(struct vxc_cli *cli,
+                                                    struct vxc_load_options *options)
 {
     const uint64_t keys = options->keys;
     const uint64_t samples[] = {0, keys / 3, keys / 2, keys - 1};
@@ -232,7 +234,7 @@ static void print_report(struct vxc_cli *cli, const struct vxc_load_options *opt
 }
 
 /* Fails the benchmark after a change of primary. A request makes the client find the new one. */
-static int fail_primary_changed(struct vxc_cli *cli, const char *before)
+[[nodiscard]] static int fail_primary_changed(struct vxc_cli *cli, const char *before)
 {
     struct vxc_request request = vxc_request(VXC_CALL_MAP_SIZE);
     struct vxc_reply reply;
@@ -246,8 +248,8 @@ static int fail_primary_changed(struct vxc_cli *cli, const char *before)
                                   before, vxc_client_endpoint(cli->client));
 }
 
-static int run_load(struct vxc_cli *cli, struct vxc_load_options *options,
-                    struct vxc_load_report *result)
+[[nodiscard]] static int run_load(struct vxc_cli *cli, struct vxc_load_options *options,
+                                  struct vxc_load_report *result)
 {
     struct vxc_error err = {0};
     /* a copy, because a reconnect changes the client's endpoint */

@@ -26,7 +26,7 @@ int vxc_load_out_of_memory(struct load *l)
 }
 
 /* Fills a connection's pipeline, while its unsent output is below 1 MiB. */
-static int issue_requests(struct load *l, struct load_conn *c)
+[[nodiscard]] static int issue_requests(struct load *l, struct load_conn *c)
 {
     const size_t request_size_max = vxc_load_request_size_max(l->options);
     const uint64_t before = c->sent;
@@ -54,12 +54,12 @@ static int issue_requests(struct load *l, struct load_conn *c)
 
 /* ---- the socket ---- */
 
-static int fail_conn(struct load *l, const struct load_conn *c, const char *what)
+[[nodiscard]] static int fail_conn(struct load *l, const struct load_conn *c, const char *what)
 {
     return vxc_error_set(l->err, VXC_ECLOSED, "connection %u: %s", c->index, what);
 }
 
-static int flush(struct load *l, struct load_conn *c)
+[[nodiscard]] static int flush(struct load *l, struct load_conn *c)
 {
     struct vxc_buffer *out = c->tls == NULL ? &c->out : &c->sealed;
 
@@ -89,7 +89,8 @@ static int flush(struct load *l, struct load_conn *c)
     return VXC_OK;
 }
 
-static int send_message(struct load *l, struct load_conn *c, const struct vxc_message *m)
+[[nodiscard]] static int send_message(struct load *l, struct load_conn *c,
+                                      const struct vxc_message *m)
 {
     return vxc_message_frame(m, VXC_FRAME_REQUEST, ++c->request_id, &c->out) == VXC_OK
                ? VXC_OK
@@ -98,8 +99,8 @@ static int send_message(struct load *l, struct load_conn *c, const struct vxc_me
 
 /* ---- replies ---- */
 
-static int fail_refused(struct load *l, const struct load_conn *c, int64_t code,
-                        struct vxc_slice why)
+[[nodiscard]] static int fail_refused(struct load *l, const struct load_conn *c, int64_t code,
+                                      struct vxc_slice why)
 {
     return vxc_error_set(l->err,
                          code == VXC_EDENIED || code == VXC_ELIMIT ? (int)code : VXC_ECLOSED,
@@ -107,7 +108,8 @@ static int fail_refused(struct load *l, const struct load_conn *c, int64_t code,
                          why.size > 0 ? (const char *)why.data : "");
 }
 
-static int on_handshake(struct load *l, struct load_conn *c, const struct vxc_frame *frame)
+[[nodiscard]] static int on_handshake(struct load *l, struct load_conn *c,
+                                      const struct vxc_frame *frame)
 {
     struct vxc_message m;
 
@@ -161,7 +163,7 @@ static void record_latency(struct load *l, struct load_conn *c, uint64_t count)
     }
 }
 
-static int fail_map_fill(struct load *l, const struct vxc_frame *frame, int code)
+[[nodiscard]] static int fail_map_fill(struct load *l, const struct vxc_frame *frame, int code)
 {
     struct vxc_slice why = vxc_slice_of_string(vxc_strerror(code));
     struct vxc_message m;
@@ -175,7 +177,8 @@ static int fail_map_fill(struct load *l, const struct vxc_frame *frame, int code
                          (const char *)why.data);
 }
 
-static int on_response(struct load *l, struct load_conn *c, const struct vxc_frame *frame)
+[[nodiscard]] static int on_response(struct load *l, struct load_conn *c,
+                                     const struct vxc_frame *frame)
 {
     int code;
 
@@ -206,7 +209,8 @@ static int on_response(struct load *l, struct load_conn *c, const struct vxc_fra
     return VXC_OK;
 }
 
-static int on_frame(struct load *l, struct load_conn *c, const struct vxc_frame *frame)
+[[nodiscard]] static int on_frame(struct load *l, struct load_conn *c,
+                                  const struct vxc_frame *frame)
 {
     if (c->stage < STAGE_RUNNING) {
         return on_handshake(l, c, frame);
@@ -214,13 +218,14 @@ static int on_frame(struct load *l, struct load_conn *c, const struct vxc_frame 
     return (frame->flags & VXC_FRAME_EVENT) != 0 ? VXC_OK : on_response(l, c, frame);
 }
 
-static int bad_frame(struct load *l, const struct load_conn *c, int code)
+[[nodiscard]] static int bad_frame(struct load *l, const struct load_conn *c, int code)
 {
     return vxc_error_set(l->err, code, "connection %u: %s", c->index, vxc_strerror(code));
 }
 
 /* Checksums the next bytes of a streamed frame, and handles the frame once it is complete. */
-static int continue_streamed_frame(struct load *l, struct load_conn *c, struct vxc_slice *bytes)
+[[nodiscard]] static int continue_streamed_frame(struct load *l, struct load_conn *c,
+                                                 struct vxc_slice *bytes)
 {
     struct streamed_frame *p = &c->streamed_frame;
     const size_t size = p->left < bytes->size ? p->left : bytes->size;
@@ -255,7 +260,8 @@ static void begin_streamed_frame(struct load_conn *c, struct vxc_slice *bytes, u
 }
 
 /* Handles the complete frames at the start of `bytes`, and advances past them. */
-static int process_frames(struct load *l, struct load_conn *c, struct vxc_slice *bytes)
+[[nodiscard]] static int process_frames(struct load *l, struct load_conn *c,
+                                        struct vxc_slice *bytes)
 {
     int rv = c->streamed_frame.left > 0 ? continue_streamed_frame(l, c, bytes) : VXC_OK;
 
@@ -280,7 +286,7 @@ static int process_frames(struct load *l, struct load_conn *c, struct vxc_slice 
 
 /* Handles `size` bytes just read into the shared buffer. Space is reserved before them, so that
  * this connection's incomplete frame can be prepended. */
-static int process_input(struct load *l, struct load_conn *c, size_t size)
+[[nodiscard]] static int process_input(struct load *l, struct load_conn *c, size_t size)
 {
     const size_t kept = c->partial_frame.size;
     const uint64_t answered = c->answered;
@@ -301,7 +307,7 @@ static int process_input(struct load *l, struct load_conn *c, size_t size)
 }
 
 /* Decrypts `in` and handles the plaintext. */
-static int process_tls_input(struct load *l, struct load_conn *c, struct vxc_slice in)
+[[nodiscard]] static int process_tls_input(struct load *l, struct load_conn *c, struct vxc_slice in)
 {
     size_t got;
     int rv;
@@ -315,7 +321,7 @@ static int process_tls_input(struct load *l, struct load_conn *c, struct vxc_sli
 }
 
 /* All connections read into one buffer. */
-static int read_conn(struct load *l, struct load_conn *c)
+[[nodiscard]] static int read_conn(struct load *l, struct load_conn *c)
 {
     uint8_t *to = c->tls == NULL ? l->input + c->partial_frame.size : l->sealed;
     const ssize_t got = recv(c->fd, to, VXC_LOAD_READ_SIZE, 0);
@@ -331,7 +337,7 @@ static int read_conn(struct load *l, struct load_conn *c)
                           : process_tls_input(l, c, vxc_slice(to, (size_t)got));
 }
 
-static int send_hello(struct load *l, struct load_conn *c)
+[[nodiscard]] static int send_hello(struct load *l, struct load_conn *c)
 {
     struct vxc_message m = {.kind = VXC_KIND_HELLO};
     char host[VXC_SELF_HOST_SIZE];

@@ -86,20 +86,20 @@ struct load {
 };
 
 /* Starts the next connection. Errors: VXC_EADDRESS, VXC_ECLOSED. */
-int vxc_load_conn_begin(struct load *l);
+[[nodiscard]] int vxc_load_conn_begin(struct load *l);
 /* Serves one connection: reads responses according to the epoll `events` (may be 0), then sends
  * more requests. Errors, such as VXC_ECLOSED or VXC_EPROTO, are described in l->err. */
-int vxc_load_conn_serve(struct load *l, struct load_conn *c, uint32_t events);
-int vxc_load_out_of_memory(struct load *l);
+[[nodiscard]] int vxc_load_conn_serve(struct load *l, struct load_conn *c, uint32_t events);
+[[nodiscard]] int vxc_load_out_of_memory(struct load *l);
 
 /* ---- tls.c ---- */
 
-int vxc_load_tls_open(struct load *l); /* VXC_EINVAL, VXC_ENOMEM */
+[[nodiscard]] int vxc_load_tls_open(struct load *l); /* VXC_EINVAL, VXC_ENOMEM */
 void vxc_load_tls_close(struct load *l);
-int vxc_load_tls_begin(struct load *l, struct load_conn *c); /* VXC_ENOMEM */
+[[nodiscard]] int vxc_load_tls_begin(struct load *l, struct load_conn *c); /* VXC_ENOMEM */
 /* Returns 0 when the handshake is complete, or VXC_EBUSY if it needs more input. */
-int vxc_load_tls_handshake(struct load *l, struct load_conn *c);
+[[nodiscard]] int vxc_load_tls_handshake(struct load *l, struct load_conn *c);
 /* Encrypts the pending output, unless 1 MiB is still unsent. Does nothing without TLS. */
-int vxc_load_tls_encrypt_output(struct load *l, struct load_conn *c);
+[[nodiscard]] int vxc_load_tls_encrypt_output(struct load *l, struct load_conn *c);
 
 #endif

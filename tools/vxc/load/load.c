@@ -24,7 +24,7 @@ static unsigned fill_phase_pipeline_depth(const struct vxc_load_options *options
 }
 
 /* Starts a phase on all connections, which must be idle. */
-static int begin_phase(struct load *l, enum load_phase phase)
+[[nodiscard]] static int begin_phase(struct load *l, enum load_phase phase)
 {
     int rv = VXC_OK;
 
@@ -44,7 +44,7 @@ static int begin_phase(struct load *l, enum load_phase phase)
     return rv;
 }
 
-static int begin_next_phase(struct load *l)
+[[nodiscard]] static int begin_next_phase(struct load *l)
 {
     if (l->phase == PHASE_CONNECT && l->running == l->options->connections) {
         return begin_phase(l, l->options->fill ? PHASE_FILL : PHASE_MEASURE);
@@ -55,7 +55,7 @@ static int begin_next_phase(struct load *l)
     return VXC_OK;
 }
 
-static int record_per_second_count(struct load *l)
+[[nodiscard]] static int record_per_second_count(struct load *l)
 {
     struct vxc_load_report *r = l->report;
 
@@ -80,7 +80,7 @@ static int record_per_second_count(struct load *l)
 
 /* After a turn, updates the longest stall and the per-second counts. `successes_before` is
  * l->second_successes at the start of the turn. */
-static int update_time_stats(struct load *l, uint64_t successes_before)
+[[nodiscard]] static int update_time_stats(struct load *l, uint64_t successes_before)
 {
     int rv = VXC_OK;
 
@@ -97,7 +97,7 @@ static int update_time_stats(struct load *l, uint64_t successes_before)
     return rv;
 }
 
-static int run_turn(struct load *l)
+[[nodiscard]] static int run_turn(struct load *l)
 {
     struct epoll_event events[EVENTS_MAX];
     const uint64_t successes = l->second_successes;
@@ -133,7 +133,7 @@ static void raise_descriptor_limit(unsigned connections)
     }
 }
 
-static int init_load(struct load *l)
+[[nodiscard]] static int init_load(struct load *l)
 {
     const struct vxc_load_options *options = l->options;
     struct vxc_endpoint parsed[VXC_ENDPOINTS_MAX];

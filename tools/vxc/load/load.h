@@ -81,8 +81,8 @@ struct vxc_load_report {
 /* Runs the load. Fails with VXC_ECLOSED, VXC_ETIMEOUT, VXC_ENOMEM, VXC_EPROTO, VXC_ECRC,
  * VXC_ENOTPRIMARY (also if the primary changes during the run), or the server's code if filling the
  * map fails. The caller frees the report in any case. */
-int vxc_load_run(const struct vxc_load_options *options, struct vxc_load_report *report,
-                 struct vxc_error *err);
+[[nodiscard]] int vxc_load_run(const struct vxc_load_options *options,
+                               struct vxc_load_report *report, struct vxc_error *err);
 void vxc_load_report_free(struct vxc_load_report *report);
 
 #endif

@@ -61,7 +61,7 @@ void vxc_load_key(char out[VXC_LOAD_KEY_SIZE], uint64_t number)
 
 /* ---- template frames ---- */
 
-static int make_get_template(struct vxc_buffer *out)
+[[nodiscard]] static int make_get_template(struct vxc_buffer *out)
 {
     char key[KEY_SIZE];
     const size_t at = vxc_frame_begin(out, VXC_FRAME_REQUEST, VXC_KIND_MAP_GET, 0);
@@ -73,7 +73,7 @@ static int make_get_template(struct vxc_buffer *out)
 }
 
 /* Encodes a full put, so that the header has the final size, then truncates it before the value. */
-static int make_put_template(struct vxc_buffer *out, struct vxc_slice value)
+[[nodiscard]] static int make_put_template(struct vxc_buffer *out, struct vxc_slice value)
 {
     char key[KEY_SIZE];
     const size_t at = vxc_frame_begin(out, VXC_FRAME_REQUEST, VXC_KIND_MAP_PUT, 0);
@@ -90,7 +90,7 @@ static int make_put_template(struct vxc_buffer *out, struct vxc_slice value)
     return rv;
 }
 
-static int make_counter_add_template(struct vxc_buffer *out, unsigned digits)
+[[nodiscard]] static int make_counter_add_template(struct vxc_buffer *out, unsigned digits)
 {
     uint8_t name[sizeof COUNTER_PREFIX + VXC_LOAD_DIGITS_MAX] = COUNTER_PREFIX "000000000";
     const size_t at = vxc_frame_begin(out, VXC_FRAME_REQUEST, VXC_KIND_COUNTER_ADD, 0);
@@ -254,7 +254,7 @@ void vxc_load_append_request(struct vxc_load_ops *ops, unsigned connection, uint
 
 /* ---- replies ---- */
 
-static int error_code_of(const struct vxc_frame *reply)
+[[nodiscard]] static int error_code_of(const struct vxc_frame *reply)
 {
     int64_t code;
 
@@ -266,7 +266,8 @@ static int error_code_of(const struct vxc_frame *reply)
 }
 
 /* Payload: index u64, present u8, length u32, value. */
-static int check_value_reply(const struct vxc_load_ops *ops, const struct vxc_frame *reply)
+[[nodiscard]] static int check_value_reply(const struct vxc_load_ops *ops,
+                                           const struct vxc_frame *reply)
 {
     const uint32_t value_size = ops->options->value_size;
 
@@ -283,7 +284,7 @@ static int check_value_reply(const struct vxc_load_ops *ops, const struct vxc_fr
 }
 
 /* Payload: index u64, then acquired u8 or truth u8. */
-static int check_lock_reply(const struct vxc_frame *reply)
+[[nodiscard]] static int check_lock_reply(const struct vxc_frame *reply)
 {
     return reply->payload.size < 9       ? VXC_EPROTO
            : reply->payload.data[8] == 1 ? VXC_OK

@@ -31,8 +31,8 @@ struct vxc_load_ops {
 };
 
 /* `seed` must not be 0. May fail with VXC_ENOMEM; call deinit in any case. */
-int vxc_load_ops_init(struct vxc_load_ops *ops, const struct vxc_load_options *options,
-                      uint64_t seed);
+[[nodiscard]] int vxc_load_ops_init(struct vxc_load_ops *ops,
+                                    const struct vxc_load_options *options, uint64_t seed);
 void vxc_load_ops_deinit(struct vxc_load_ops *ops);
 
 size_t vxc_load_request_size_max(const struct vxc_load_options *options);
@@ -48,9 +48,9 @@ void vxc_load_append_fill_request(struct vxc_load_ops *ops, uint64_t key, uint32
 /* Returns VXC_OK if the request succeeded and, for a get, the value has the right size. Otherwise
  * returns the server's code, VXC_ENOTFOUND, VXC_ENOTHELD, or VXC_EPROTO for an unexpected reply.
  * Reads only the first bytes of the payload. */
-int vxc_load_check_reply(const struct vxc_load_ops *ops, unsigned connection, uint64_t nth,
-                         const struct vxc_frame *reply);
+[[nodiscard]] int vxc_load_check_reply(const struct vxc_load_ops *ops, unsigned connection,
+                                       uint64_t nth, const struct vxc_frame *reply);
 /* Checks the reply to vxc_load_append_fill_request(). */
-int vxc_load_check_put_reply(const struct vxc_frame *reply);
+[[nodiscard]] int vxc_load_check_put_reply(const struct vxc_frame *reply);
 
 #endif

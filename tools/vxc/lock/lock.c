@@ -25,7 +25,7 @@ static uint64_t age_of(uint64_t since_ms, uint64_t now_ms)
     return now_ms - vxc_min_u64(since_ms, now_ms);
 }
 
-static int read_cluster_time_if_json(struct vxc_cli *cli, uint64_t *now_ms)
+[[nodiscard]] static int read_cluster_time_if_json(struct vxc_cli *cli, uint64_t *now_ms)
 {
     *now_ms = 0;
     return vxc_out_is_json(&cli->out) ? vxc_cli_status_number(cli, "cluster_time_ms", now_ms) : 0;
@@ -99,13 +99,13 @@ static int run_list(struct vxc_cli *cli)
     return vxc_view_run(cli, vxc_view_locks, list_rows);
 }
 
-static int put_text(struct vxc_buffer *out, const char *text)
+[[nodiscard]] static int put_text(struct vxc_buffer *out, const char *text)
 {
     return vxc_buffer_append(out, text, strlen(text));
 }
 
-static int put_waiter(const struct vxc_msg_lock_waiter *w, bool has_extras, uint64_t now_ms,
-                      struct vxc_buffer *out)
+[[nodiscard]] static int put_waiter(const struct vxc_msg_lock_waiter *w, bool has_extras,
+                                    uint64_t now_ms, struct vxc_buffer *out)
 {
     char text[96];
 
@@ -127,8 +127,8 @@ static int put_waiter(const struct vxc_msg_lock_waiter *w, bool has_extras, uint
 }
 
 /* Formats the wait queue as a JSON array, in queue order. */
-static int queue_json(struct vxc_list waiters, bool has_extras, uint64_t now_ms,
-                      struct vxc_buffer *out)
+[[nodiscard]] static int queue_json(struct vxc_list waiters, bool has_extras, uint64_t now_ms,
+                                    struct vxc_buffer *out)
 {
     struct vxc_slice record;
     struct vxc_message m;
@@ -186,7 +186,7 @@ static int run_info(struct vxc_cli *cli)
 constexpr unsigned SECRET_SIZE = 16; /* bytes of a session secret */
 
 /* The handle has everything needed to resume the session: id, next sequence, token, secret. */
-static int show_token_and_session_handle(struct vxc_cli *cli, uint64_t token)
+[[nodiscard]] static int show_token_and_session_handle(struct vxc_cli *cli, uint64_t token)
 {
     static const char *const columns[] = {"token", "handle", NULL};
     struct vxc_session_handle session;

@@ -30,7 +30,7 @@ struct front_process {
 };
 
 /* Routes termination, job control and user-defined signals to a signalfd. */
-static int open_signal_fd(struct front_process *f, sigset_t *inherited)
+[[nodiscard]] static int open_signal_fd(struct front_process *f, sigset_t *inherited)
 {
     static const int numbers[] = {SIGHUP,  SIGINT,  SIGQUIT, SIGTERM, SIGUSR1,
                                   SIGUSR2, SIGTSTP, SIGCONT, SIGCHLD};
@@ -117,7 +117,7 @@ static void reap_children(pid_t command, int *result)
 
 /* The supervisor was killed, so the lock is not being renewed. Kills the command's processes, which
  * this process has adopted. */
-static int kill_orphans(const struct front_process *f)
+[[nodiscard]] static int kill_orphans(const struct front_process *f)
 {
     const uint64_t give_up_ms = vxc_lock_now_ms(f->shared) + VXC_LOCK_KILL_MS;
     const pid_t command = (pid_t)atomic_load(&f->shared->command_pid);
@@ -150,7 +150,7 @@ static int kill_orphans(const struct front_process *f)
 
 /* Enforces the lease if the supervisor is stopped or stuck and does not report renewals. Returns
  * the time until the next check in ms, or -1. */
-static int check_supervisor(struct front_process *f)
+[[nodiscard]] static int check_supervisor(struct front_process *f)
 {
     const uint64_t now_ms = vxc_lock_now_ms(f->shared);
     const uint64_t expiry_ms = atomic_load(&f->shared->expiry_ms);
@@ -187,7 +187,7 @@ static int check_supervisor(struct front_process *f)
     return (int)(expiry_ms - now_ms) + 1;
 }
 
-static int wait_for_supervisor(struct front_process *f)
+[[nodiscard]] static int wait_for_supervisor(struct front_process *f)
 {
     struct pollfd poller = {.fd = f->signals, .events = POLLIN};
 

@@ -86,7 +86,7 @@ uint64_t vxc_lock_now_ms(const struct vxc_lock_shared_memory *shared)
 
 /* Forks the command's process. It waits for the token on the socket *gate, and exits if that
  * closes. */
-static int fork_command(struct supervisor *s, const sigset_t *inherited, int *gate)
+[[nodiscard]] static int fork_command(struct supervisor *s, const sigset_t *inherited, int *gate)
 {
     const pid_t supervisor = getpid();
     int ends[2];
@@ -313,7 +313,7 @@ static int64_t poll_timeout_ms(const struct supervisor *s, uint64_t now_ms)
 }
 
 /* Keeps the session alive until all processes have exited. Returns the command's status. */
-static int supervise(struct supervisor *s, int signals)
+[[nodiscard]] static int supervise(struct supervisor *s, int signals)
 {
     s->cli->data = s;
     s->cli->on_notice = on_notice;
@@ -338,7 +338,7 @@ static int supervise(struct supervisor *s, int signals)
 
 /* Routes the forwarded signals to a signalfd; SIGCHLD and job control only once the command
  * runs. */
-static int open_signal_fd(const struct supervisor *s, bool has_command, int *signals)
+[[nodiscard]] static int open_signal_fd(const struct supervisor *s, bool has_command, int *signals)
 {
     static const int numbers[] = {SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2};
     sigset_t set;
@@ -370,7 +370,7 @@ static bool is_loopback_address(const char *address)
  * lease even if a proxy closes the connection. If this process is killed, its parent closes the
  * session with the handle. The response to a following read shows that the server has received the
  * change. */
-static int disable_grace_period(struct supervisor *s)
+[[nodiscard]] static int disable_grace_period(struct supervisor *s)
 {
     struct vxc_client *client = s->cli->client;
     struct vxc_request get = vxc_request(VXC_CALL_LOCK_GET);
@@ -389,8 +389,8 @@ static int disable_grace_period(struct supervisor *s)
                                    "the session expired before the command was started");
 }
 
-static int start_and_supervise(struct supervisor *s, const struct vxc_lock_wait *wait, int gate,
-                               int *signals)
+[[nodiscard]] static int start_and_supervise(struct supervisor *s, const struct vxc_lock_wait *wait,
+                                             int gate, int *signals)
 {
     int rv = disable_grace_period(s);
 
@@ -414,7 +414,8 @@ static int start_and_supervise(struct supervisor *s, const struct vxc_lock_wait 
     return supervise(s, *signals);
 }
 
-static int acquire_and_run(struct supervisor *s, struct vxc_lock_wait *wait, int gate, int *signals)
+[[nodiscard]] static int acquire_and_run(struct supervisor *s, struct vxc_lock_wait *wait, int gate,
+                                         int *signals)
 {
     struct vxc_cli *cli = s->cli;
     int rv = vxc_cli_open_session(cli, wait->lease_ms);

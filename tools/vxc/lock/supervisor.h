@@ -45,8 +45,8 @@ uint64_t vxc_lock_now_ms(const struct vxc_lock_shared_memory *shared);
 
 /* Runs the supervisor: acquires the lock, runs the command and returns its exit status. `front` is
  * the parent process; `inherited` is the signal mask that the front started with. */
-int vxc_lock_supervise(struct vxc_cli *cli, struct vxc_lock_wait *wait,
-                       struct vxc_lock_shared_memory *shared, pid_t front,
-                       const sigset_t *inherited);
+[[nodiscard]] int vxc_lock_supervise(struct vxc_cli *cli, struct vxc_lock_wait *wait,
+                                     struct vxc_lock_shared_memory *shared, pid_t front,
+                                     const sigset_t *inherited);
 
 #endif

@@ -60,7 +60,7 @@ static bool is_server_unresponsive(const struct vxc_cli *cli, const struct vxc_l
 }
 
 /* Frees the client, which cancels the request while its callback data is still valid. */
-static int cancel_lock_wait(struct vxc_cli *cli, int status)
+[[nodiscard]] static int cancel_lock_wait(struct vxc_cli *cli, int status)
 {
     vxc_client_free(cli->client);
     cli->client = NULL;

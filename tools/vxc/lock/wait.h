@@ -11,12 +11,12 @@ struct vxc_lock_wait {
 };
 
 /* Reads --wait, --no-wait and --lease. */
-int vxc_lock_wait_options(struct vxc_cli *cli, struct vxc_lock_wait *wait);
+[[nodiscard]] int vxc_lock_wait_options(struct vxc_cli *cli, struct vxc_lock_wait *wait);
 
 /* Waits for the lock in the open session. Returns 0 and sets wait->token once it is held,
  * VXC_EXIT_CONFLICT if another session has it, or VXC_EXIT_SIGNAL + n on signal n. Every failure
  * except a signal is printed. */
-int vxc_lock_wait_acquire(struct vxc_cli *cli, struct vxc_lock_wait *wait, const char *name,
-                          int signals);
+[[nodiscard]] int vxc_lock_wait_acquire(struct vxc_cli *cli, struct vxc_lock_wait *wait,
+                                        const char *name, int signals);
 
 #endif

@@ -35,7 +35,8 @@ static bool parse_concrete_address(const char *address, struct vxc_endpoint *end
            !vxc_host_is_wildcard(endpoint->host);
 }
 
-static int put_join_address(struct vxc_buffer *out, const char *address, bool *exposed)
+[[nodiscard]] static int put_join_address(struct vxc_buffer *out, const char *address,
+                                          bool *exposed)
 {
     struct vxc_endpoint endpoint;
     int rv = 0;
@@ -50,8 +51,8 @@ static int put_join_address(struct vxc_buffer *out, const char *address, bool *e
 
 /* Appends the NUL-terminated --join list, primary first. If no member knows its own address, uses
  * the connected endpoint. */
-static int put_join_list(struct vxc_cli *cli, const struct vxc_members *members, uint64_t new_id,
-                         struct vxc_buffer *out, bool *exposed)
+[[nodiscard]] static int put_join_list(struct vxc_cli *cli, const struct vxc_members *members,
+                                       uint64_t new_id, struct vxc_buffer *out, bool *exposed)
 {
     int rv = 0;
 
@@ -74,8 +75,8 @@ static int put_join_list(struct vxc_cli *cli, const struct vxc_members *members,
 
 /* Appends --host. A host name may change its address, so the node then listens on all interfaces
  * and advertises the name. */
-static int put_host(struct vxc_buffer *out, const struct vxc_endpoint *endpoint,
-                    const char *address, bool tls)
+[[nodiscard]] static int put_host(struct vxc_buffer *out, const struct vxc_endpoint *endpoint,
+                                  const char *address, bool tls)
 {
     const bool numeric = vxc_host_is_numeric(endpoint->host);
     const char *host = numeric ? endpoint->host : "0.0.0.0";
@@ -128,7 +129,7 @@ static struct cluster_wide_settings read_shared_settings(struct vxc_cli *cli)
     return shared_settings;
 }
 
-static int put_tls(struct vxc_cli *cli, struct vxc_buffer *out)
+[[nodiscard]] static int put_tls(struct vxc_cli *cli, struct vxc_buffer *out)
 {
     const char *dir = getenv("VERTX_CLUSTER_TLS");
     const bool named = dir != NULL && dir[0] != '\0';
@@ -141,7 +142,8 @@ static int put_tls(struct vxc_cli *cli, struct vxc_buffer *out)
 }
 
 /* Without --site the node would form the site "default" by itself. */
-static int put_site(struct vxc_cli *cli, const struct vxc_members *members, struct vxc_buffer *out)
+[[nodiscard]] static int put_site(struct vxc_cli *cli, const struct vxc_members *members,
+                                  struct vxc_buffer *out)
 {
     const struct vxc_member *primary = vxc_members_primary(members);
     const char *site = cli->value[VXC_OPTION_SITE];
@@ -169,8 +171,8 @@ struct new_node {
 };
 
 /* Appends the NUL-terminated start command, and prints its assumptions. */
-static int put_command(struct vxc_cli *cli, const struct new_node *node,
-                       const struct vxc_members *members, struct vxc_buffer *out)
+[[nodiscard]] static int put_command(struct vxc_cli *cli, const struct new_node *node,
+                                     const struct vxc_members *members, struct vxc_buffer *out)
 {
     const char *secret = getenv("VERTX_CLUSTER_SECRET_FILE");
     const bool off_loopback = !vxc_host_is_loopback(node->endpoint.host);
@@ -221,8 +223,8 @@ static int put_command(struct vxc_cli *cli, const struct new_node *node,
 }
 
 /* Prints the new node's start command, ready to paste. */
-static int show_command(struct vxc_cli *cli, const struct new_node *node,
-                        const struct vxc_members *members)
+[[nodiscard]] static int show_command(struct vxc_cli *cli, const struct new_node *node,
+                                      const struct vxc_members *members)
 {
     static const char *const columns[] = {"id", "address", "command", NULL};
     struct vxc_buffer command = {0};
@@ -316,7 +318,7 @@ static bool has_caught_up(struct vxc_cli *cli, struct catch_up_wait *j)
 }
 
 /* Returns 0, or an error such as VXC_EBUSY if the node is not ready. */
-static int promote(struct vxc_cli *cli, uint64_t id)
+[[nodiscard]] static int promote(struct vxc_cli *cli, uint64_t id)
 {
     struct vxc_request request = vxc_request(VXC_CALL_MEMBER_PROMOTE);
 
@@ -341,7 +343,7 @@ static int sleep_between_polls(struct vxc_cli *cli, const struct catch_up_wait *
 
 /* Compares --site with the site that the node reports. Returns 0, or an exit status after a
  * message. */
-static int check_reported_site(struct vxc_cli *cli, struct catch_up_wait *j)
+[[nodiscard]] static int check_reported_site(struct vxc_cli *cli, struct catch_up_wait *j)
 {
     const char *wanted = cli->value[VXC_OPTION_SITE];
 
@@ -356,7 +358,7 @@ static int check_reported_site(struct vxc_cli *cli, struct catch_up_wait *j)
                         j->id, j->site, wanted, wanted);
 }
 
-static int wait_and_promote(struct vxc_cli *cli, struct catch_up_wait *j)
+[[nodiscard]] static int wait_and_promote(struct vxc_cli *cli, struct catch_up_wait *j)
 {
     const bool standby = vxc_cli_has(cli, VXC_OPTION_STANDBY);
 
@@ -402,7 +404,7 @@ static int wait_and_promote(struct vxc_cli *cli, struct catch_up_wait *j)
     }
 }
 
-static int await_member(struct vxc_cli *cli, uint64_t id)
+[[nodiscard]] static int await_member(struct vxc_cli *cli, uint64_t id)
 {
     struct catch_up_wait j = {.id = id, .signals = -1};
     uint64_t wait_ms;
@@ -428,7 +430,7 @@ static int await_member(struct vxc_cli *cli, uint64_t id)
 
 /* The cluster compares addresses as text, so this queries `address` to detect a member under
  * another name. Returns 0, or an exit status after a message. */
-static int check_new_member_address(struct vxc_cli *cli, const char *address)
+[[nodiscard]] static int check_new_member_address(struct vxc_cli *cli, const char *address)
 {
     struct vxc_members members;
     json_t *remote_status, *own_status;

@@ -63,7 +63,7 @@ static void record_stop_announcement(struct cluster_poll *s,
 
 /* Reads only sessions of the command's namespace, so that other tenants cannot fake an
  * announcement. */
-static int read_stop_announcements(struct vxc_cli *cli, struct cluster_poll *s)
+[[nodiscard]] static int read_stop_announcements(struct vxc_cli *cli, struct cluster_poll *s)
 {
     const char *name = cli->value[VXC_OPTION_NAMESPACE];
     const struct vxc_slice own_namespace = vxc_slice_of_string(name != NULL ? name : "");
@@ -91,7 +91,7 @@ static int read_stop_announcements(struct vxc_cli *cli, struct cluster_poll *s)
 }
 
 /* Announces first, so that of two concurrent commands at least one sees the other. */
-static int announce_stop_and_read_others(struct vxc_cli *cli, struct cluster_poll *s)
+[[nodiscard]] static int announce_stop_and_read_others(struct vxc_cli *cli, struct cluster_poll *s)
 {
     char name[sizeof ANNOUNCEMENT + VXC_STATUS_WORD_SIZE];
     int rv = VXC_OK;
@@ -200,7 +200,8 @@ struct wait_state {
 enum { WAIT = -1 }; /* not an exit status: poll again */
 
 /* Returns an exit status, after a message if it is a failure, or WAIT. */
-static int decide_stop_or_wait(struct vxc_cli *cli, struct cluster_poll *s, struct wait_state *w)
+[[nodiscard]] static int decide_stop_or_wait(struct vxc_cli *cli, struct cluster_poll *s,
+                                             struct wait_state *w)
 {
     const struct vxc_status *own = s->own->parsed;
 
@@ -230,7 +231,7 @@ static int decide_stop_or_wait(struct vxc_cli *cli, struct cluster_poll *s, stru
 }
 
 /* Returns like decide_stop_or_wait(). */
-static int poll_cluster(struct vxc_cli *cli, struct wait_state *w)
+[[nodiscard]] static int poll_cluster(struct vxc_cli *cli, struct wait_state *w)
 {
     struct cluster_poll s = {.own = NULL};
     int rv = vxc_poll_once_discover(cli, vxc_min_u64(cli->timeout_ms, VXC_STATUS_POLL_MS),
@@ -260,7 +261,7 @@ static int pause_for_poll(struct vxc_cli *cli, int signals)
 }
 
 /* Returns an exit status. */
-static int wait_until_safe_to_stop(struct vxc_cli *cli, uint64_t wait_ms, int signals)
+[[nodiscard]] static int wait_until_safe_to_stop(struct vxc_cli *cli, uint64_t wait_ms, int signals)
 {
     const uint64_t start_ms = vxc_clock_now_ms();
     struct wait_state w = {.served_ms = start_ms, .election_ms = vxc_status_election_ms(NULL)};

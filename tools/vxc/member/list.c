@@ -25,8 +25,8 @@ static bool decode_member(struct vxc_bytes bytes, struct vxc_member *member)
     return true;
 }
 
-static int request_list(struct vxc_cli *cli, bool any_node, uint64_t timeout_ms,
-                        struct vxc_members *members)
+[[nodiscard]] static int request_list(struct vxc_cli *cli, bool any_node, uint64_t timeout_ms,
+                                      struct vxc_members *members)
 {
     struct vxc_request request = vxc_request(VXC_CALL_MEMBER_LIST);
     struct vxc_reply reply;
@@ -47,7 +47,7 @@ static int request_list(struct vxc_cli *cli, bool any_node, uint64_t timeout_ms,
 
 /* A former primary still serves the member list, so this sends a read that only the current primary
  * serves. */
-static int find_primary(struct vxc_cli *cli, uint64_t timeout_ms)
+[[nodiscard]] static int find_primary(struct vxc_cli *cli, uint64_t timeout_ms)
 {
     struct vxc_request request = vxc_request(VXC_CALL_NAMESPACE_LIST);
 

@@ -24,8 +24,8 @@ struct vxc_members {
 /* Requests the member list. Returns 0 or a VXC_E* code, and prints nothing. Unless `any_node` is
  * set, the primary responds, which alone knows match_index. A timeout_ms of 0 uses the client's
  * timeout. */
-int vxc_members_request(struct vxc_cli *cli, bool any_node, uint64_t timeout_ms,
-                        struct vxc_members *members);
+[[nodiscard]] int vxc_members_request(struct vxc_cli *cli, bool any_node, uint64_t timeout_ms,
+                                      struct vxc_members *members);
 /* Both return NULL if there is no such member. */
 const struct vxc_member *vxc_members_find(const struct vxc_members *members, uint64_t id);
 const struct vxc_member *vxc_members_primary(const struct vxc_members *members);

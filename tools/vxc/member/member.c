@@ -58,7 +58,7 @@ int vxc_member_change(struct vxc_cli *cli, const struct vxc_request *request,
     return rv == VXC_OK ? 0 : vxc_member_fail_change(cli, rv, reply->message);
 }
 
-static int read_id(const struct vxc_cli *cli, const char *text, uint64_t *id)
+[[nodiscard]] static int read_id(const struct vxc_cli *cli, const char *text, uint64_t *id)
 {
     if (vxc_text_u64(text, id) != VXC_OK || *id == 0) {
         return vxc_cli_fail(cli, VXC_EXIT_USAGE,
@@ -68,7 +68,7 @@ static int read_id(const struct vxc_cli *cli, const char *text, uint64_t *id)
 }
 
 /* Runs `promote` or `transfer`, which take a member id and print only the log index. */
-static int run_membership_change(struct vxc_cli *cli)
+[[nodiscard]] static int run_membership_change(struct vxc_cli *cli)
 {
     struct vxc_request request = vxc_request(cli->command->operation);
     struct vxc_reply reply;
@@ -169,8 +169,9 @@ static const char *format_voter_counts(const struct voter_counts *s, char text[9
 
 /* Prompts before removing a voter; scripts continue without a prompt. Returns 0 or
  * VXC_EXIT_UNSAFE. */
-static int confirm_voter_removal(struct vxc_cli *cli, const struct vxc_member *member,
-                                 const struct voter_counts *now, const struct voter_counts *then)
+[[nodiscard]] static int confirm_voter_removal(struct vxc_cli *cli, const struct vxc_member *member,
+                                               const struct voter_counts *now,
+                                               const struct voter_counts *then)
 {
     char before[96], after[96], question[VXC_MEMBER_ADDRESS_SIZE + 512];
 
@@ -263,7 +264,7 @@ static const char *problem_text(const struct vxc_diagnosis *diagnosis, uint64_t 
 
 /* JSON always includes the site and the lag; other formats only when sites are in use. A table also
  * shows the members' problems. */
-static int show_list(struct vxc_cli *cli, const struct vxc_members *members)
+[[nodiscard]] static int show_list(struct vxc_cli *cli, const struct vxc_members *members)
 {
     const char *columns[VXC_OUT_COLUMNS_MAX] = {"id", "address", "role", "match_index",
                                                 "silent_ms"};

@@ -73,7 +73,7 @@ bool vxc_dump_select(struct vxc_cli *cli, void *filter, struct vxc_bytes databas
     return selected;
 }
 
-static int dump(struct vxc_cli *cli, struct vxc_dump_filter *filter)
+[[nodiscard]] static int dump(struct vxc_cli *cli, struct vxc_dump_filter *filter)
 {
     static const char *const columns[] = {"database", "row", NULL};
     struct vxc_request request = vxc_request(VXC_CALL_DUMP);

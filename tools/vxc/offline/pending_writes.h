@@ -16,6 +16,7 @@ bool vxc_has_running_node(const char *data);
 
 /* Waits for the pending writes, unless a node is running in `data`. `bar` receives the signals that
  * cancel the wait (VXC_ECANCELED); NULL if the command does not block them. */
-int vxc_await_pending_writes(const char *data, struct vxc_progress_bar *bar, struct vxc_error *err);
+[[nodiscard]] int vxc_await_pending_writes(const char *data, struct vxc_progress_bar *bar,
+                                           struct vxc_error *err);
 
 #endif

@@ -51,7 +51,7 @@ struct offline_reader {
 
 /* ---- opening ---- */
 
-static int locate_directories(struct offline_reader *o, const char *data)
+[[nodiscard]] static int locate_directories(struct offline_reader *o, const char *data)
 {
     struct stat st;
     const int size = snprintf(o->log_path, sizeof o->log_path, "%s/log", data);
@@ -76,7 +76,7 @@ static int locate_directories(struct offline_reader *o, const char *data)
     return 0;
 }
 
-static int open_log(struct offline_reader *o)
+[[nodiscard]] static int open_log(struct offline_reader *o)
 {
     const struct vxc_log_options options = {.read_only = true};
     const int rv = vxc_await_pending_writes(o->data, NULL, &o->err);
@@ -85,7 +85,7 @@ static int open_log(struct offline_reader *o)
 }
 
 /* Opens an empty store: a node killed before its first commit has everything in its log. */
-static int open_empty_store(struct offline_reader *o)
+[[nodiscard]] static int open_empty_store(struct offline_reader *o)
 {
     const struct vxc_store_options options = {.synchronous = true};
     struct vxc_scratch_state_file scratch = {.parent = vxc_temporary_directory(), .fd = -1};
@@ -95,7 +95,7 @@ static int open_empty_store(struct offline_reader *o)
 
 /* Verification uses a separate view, because it can take minutes, after which a running node may
  * have compacted the entries that follow that view. */
-static int verify_state(struct offline_reader *o)
+[[nodiscard]] static int verify_state(struct offline_reader *o)
 {
     struct vxc_inspection *view = NULL;
     int rv = vxc_state_view_open(o->data, &view, &o->err);
@@ -108,7 +108,7 @@ static int verify_state(struct offline_reader *o)
 }
 
 /* Installing a snapshot replaces the state before the log, so the two may contradict each other. */
-static int check_no_snapshot_install(struct offline_reader *o)
+[[nodiscard]] static int check_no_snapshot_install(struct offline_reader *o)
 {
     char path[PATH_MAX];
 
@@ -122,7 +122,7 @@ static int check_no_snapshot_install(struct offline_reader *o)
                          o->data);
 }
 
-static int open_state(struct offline_reader *o)
+[[nodiscard]] static int open_state(struct offline_reader *o)
 {
     int rv = o->verified ? VXC_OK : verify_state(o);
 
@@ -154,7 +154,7 @@ static void close_all(struct offline_reader *o)
 
 /* ---- the state ---- */
 
-static int replay(struct offline_reader *o)
+[[nodiscard]] static int replay(struct offline_reader *o)
 {
     const uint64_t last = vxc_log_last_index(o->log) - (o->has_pending_restore ? 1 : 0);
     uint32_t skip = vxc_store_meta(o->store)->applied_position;
@@ -176,7 +176,7 @@ static int replay(struct offline_reader *o)
 
 /* Reports entries missing from both state and log. A running node may just have compacted them, so
  * this is corruption only if the next attempt misses the same entry. */
-static int fail_log_gap(struct offline_reader *o)
+[[nodiscard]] static int fail_log_gap(struct offline_reader *o)
 {
     const uint64_t applied_index = vxc_fsm_applied_index(o->fsm);
 
@@ -193,7 +193,7 @@ static int fail_log_gap(struct offline_reader *o)
                          o->log_path, vxc_log_first_index(o->log), applied_index);
 }
 
-static int try_open_and_replay(struct offline_reader *o)
+[[nodiscard]] static int try_open_and_replay(struct offline_reader *o)
 {
     int rv = open_state(o);
 
@@ -210,7 +210,7 @@ static int try_open_and_replay(struct offline_reader *o)
     return vxc_state_view_check_valid(o->view, rv, &o->err);
 }
 
-static int open_and_replay(struct offline_reader *o)
+[[nodiscard]] static int open_and_replay(struct offline_reader *o)
 {
     int rv = try_open_and_replay(o);
 
@@ -222,7 +222,7 @@ static int open_and_replay(struct offline_reader *o)
 }
 
 /* Returns 0 if the rows that were read can be printed, or an exit status after a message. */
-static int check_rows_read_are_valid(struct offline_reader *o)
+[[nodiscard]] static int check_rows_read_are_valid(struct offline_reader *o)
 {
     const int code = o->table != NULL ? vxc_table_error(o->table, &o->err) : VXC_OK;
     const int rv = vxc_state_view_check_valid(o->view, code, &o->err);
@@ -232,7 +232,7 @@ static int check_rows_read_are_valid(struct offline_reader *o)
 
 /* Prints one page of (database, row) pairs, encoded as a flat list. *left is the remaining
  * --limit. */
-static int show_page(struct offline_reader *o, struct vxc_slice rows, uint64_t *left)
+[[nodiscard]] static int show_page(struct offline_reader *o, struct vxc_slice rows, uint64_t *left)
 {
     struct vxc_slice database, line;
     struct vxc_list list;
@@ -247,7 +247,7 @@ static int show_page(struct offline_reader *o, struct vxc_slice rows, uint64_t *
     return 0;
 }
 
-static int show_rows(struct offline_reader *o, uint64_t left)
+[[nodiscard]] static int show_rows(struct offline_reader *o, uint64_t left)
 {
     static const char *const columns[] = {"database", "row", NULL};
     struct vxc_command query = {.op = VXC_OP_DUMP};
@@ -279,7 +279,7 @@ static int show_rows(struct offline_reader *o, uint64_t left)
     return rv;
 }
 
-static int dump_state(struct offline_reader *o, uint64_t left)
+[[nodiscard]] static int dump_state(struct offline_reader *o, uint64_t left)
 {
     const int rv = open_and_replay(o);
 
@@ -319,15 +319,16 @@ static void show_line(struct offline_reader *o, const struct vxc_log_entry *entr
     cli->out.rows++;
 }
 
-static int fail_entry(struct offline_reader *o, uint64_t index, int code, const char *what)
+[[nodiscard]] static int fail_entry(struct offline_reader *o, uint64_t index, int code,
+                                    const char *what)
 {
     return vxc_cli_fail(o->cli, vxc_cli_exit_status(o->cli, code), "%s: entry %" PRIu64 ": %s",
                         o->log_path, index, what);
 }
 
 /* Appends the command as a JSON object, with the name of its namespace if the state is open. */
-static int describe_command(struct offline_reader *o, const struct vxc_command *command,
-                            struct vxc_buffer *out)
+[[nodiscard]] static int describe_command(struct offline_reader *o,
+                                          const struct vxc_command *command, struct vxc_buffer *out)
 {
     struct vxc_slice name;
     int rv = vxc_command_describe(command, out);
@@ -341,8 +342,8 @@ static int describe_command(struct offline_reader *o, const struct vxc_command *
     return rv;
 }
 
-static int show_commands(struct offline_reader *o, const struct vxc_log_entry *entry,
-                         uint64_t *left)
+[[nodiscard]] static int show_commands(struct offline_reader *o, const struct vxc_log_entry *entry,
+                                       uint64_t *left)
 {
     struct vxc_buffer described = {0};
     struct vxc_entry_head head;
@@ -376,7 +377,7 @@ static int show_commands(struct offline_reader *o, const struct vxc_log_entry *e
                : status;
 }
 
-static int show_entries(struct offline_reader *o, uint64_t after, uint64_t left)
+[[nodiscard]] static int show_entries(struct offline_reader *o, uint64_t after, uint64_t left)
 {
     int rv = 0;
 
@@ -411,7 +412,7 @@ void vxc_offline_end_entries(struct vxc_cli *cli, int status)
     }
 }
 
-static int dump_log(struct offline_reader *o, uint64_t left)
+[[nodiscard]] static int dump_log(struct offline_reader *o, uint64_t left)
 {
     int rv = open_log(o);
 
@@ -425,8 +426,8 @@ static int dump_log(struct offline_reader *o, uint64_t left)
 }
 
 /* The state only supplies names, so the log is listed even if the state is corrupt. */
-static int list_writes(struct offline_reader *o, const char *source, uint64_t after,
-                       struct vxc_log_listing *listing)
+[[nodiscard]] static int list_writes(struct offline_reader *o, const char *source, uint64_t after,
+                                     struct vxc_log_listing *listing)
 {
     const uint64_t rows = o->cli->out.rows;
     const bool has_names = open_and_replay(o) == VXC_OK;

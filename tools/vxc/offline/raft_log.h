@@ -12,7 +12,7 @@ struct vxc_log_listing {
 };
 
 /* Fails unless `data` is a data directory. Returns 0, or an exit status after a message. */
-int vxc_offline_check_data_directory(struct vxc_cli *cli, const char *data);
+[[nodiscard]] int vxc_offline_check_data_directory(struct vxc_cli *cli, const char *data);
 
 /* Begin and end the output for the entries of one or more logs. */
 void vxc_offline_begin_entries(struct vxc_cli *cli);
@@ -21,7 +21,7 @@ void vxc_offline_end_entries(struct vxc_cli *cli, int status);
 /* Prints the clients' commands that follow the entry `after` in the log of `source`, as
  * `dump --log` does but with the namespace names of `data`. Returns 0, or an exit status after a
  * message. */
-int vxc_offline_list_writes(struct vxc_cli *cli, const char *data, const char *source,
-                            uint64_t after, struct vxc_log_listing *listing);
+[[nodiscard]] int vxc_offline_list_writes(struct vxc_cli *cli, const char *data, const char *source,
+                                          uint64_t after, struct vxc_log_listing *listing);
 
 #endif

@@ -86,7 +86,7 @@ static bool node_lacks_lock_file(const char *data)
     return true;
 }
 
-static int fail_locked(const char *data, int errnum, struct vxc_error *err)
+[[nodiscard]] static int fail_locked(const char *data, int errnum, struct vxc_error *err)
 {
     return vxc_error_set(err, VXC_ELOCKED,
                          "%s is in use by a node, so reading it requires write access to "

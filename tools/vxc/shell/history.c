@@ -36,7 +36,7 @@ bool vxc_history_is_secret(const char *line)
 /* ---- the file ---- */
 
 /* Creates the parent directories with mode 0700, as the XDG specification requires. */
-static int make_parent_directories(char *path)
+[[nodiscard]] static int make_parent_directories(char *path)
 {
     for (char *slash = strchr(path + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
         *slash = '\0';
@@ -66,7 +66,7 @@ static bool find_path(char path[PATH_SIZE])
     return size < PATH_SIZE;
 }
 
-static int read_from(int fd, off_t start, struct vxc_buffer *text)
+[[nodiscard]] static int read_from(int fd, off_t start, struct vxc_buffer *text)
 {
     ssize_t size = 1;
 

@@ -9,7 +9,8 @@ constexpr unsigned VXC_HISTORY_LINES_MAX = 2000; /* older lines are dropped */
 
 /* Opens or creates the file, and calls `each` for its lines, oldest first. Returns its descriptor,
  * or -1 with an errno in *error (0 = no home directory). */
-int vxc_history_open(void (*each)(void *data, const char *line), void *data, int *error);
+[[nodiscard]] int vxc_history_open(void (*each)(void *data, const char *line), void *data,
+                                   int *error);
 /* Adds a line unless it may hold a secret. */
 void vxc_history_add(int fd, const char *line);
 /* Whether the line must not be saved: it begins with a space, contains a newline or mentions a

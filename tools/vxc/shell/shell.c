@@ -25,7 +25,7 @@ struct shell {
 
 /* ---- commands ---- */
 
-static int run_exit(struct shell *sh, const struct vxc_words *words)
+[[nodiscard]] static int run_exit(struct shell *sh, const struct vxc_words *words)
 {
     uint64_t status = (uint64_t)sh->status;
 
@@ -54,7 +54,7 @@ static void print_shell_help(void)
     (void)fflush(stdout);
 }
 
-static int run_words(struct shell *sh, struct vxc_words *words)
+[[nodiscard]] static int run_words(struct shell *sh, struct vxc_words *words)
 {
     if (is_first_word(words, "vxc")) { /* allow pasted command lines */
         free(words->list[0]);
@@ -227,7 +227,7 @@ static bool run_next_command(struct shell *sh)
 
 /* ---- main loop ---- */
 
-static int run_interactive(struct shell *sh)
+[[nodiscard]] static int run_interactive(struct shell *sh)
 {
     vxc_cli_print_message(sh->cli, "type help for a list of commands; Tab completes, Ctrl-D exits");
     while (run_next_command(sh)) {
@@ -242,7 +242,7 @@ static int run_interactive(struct shell *sh)
     return sh->should_exit ? sh->status : VXC_EXIT_DONE;
 }
 
-static int run_script(struct shell *sh)
+[[nodiscard]] static int run_script(struct shell *sh)
 {
     int first_failure = 0; /* status of the first command that failed */
 
@@ -289,7 +289,7 @@ static bool build_base_args(struct shell *sh)
     return done && vxc_words_prepend(&sh->base_args, "vxc");
 }
 
-static int init_shell(struct shell *sh)
+[[nodiscard]] static int init_shell(struct shell *sh)
 {
     const bool has_script_file = sh->cli->argc > 0;
 

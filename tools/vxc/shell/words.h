@@ -37,6 +37,6 @@ bool vxc_words_prepend(struct vxc_words *words, const char *word);
 void vxc_words_free(struct vxc_words *words);
 
 /* Appends the text, escaped so that it parses as one word. Returns 0 or VXC_ENOMEM. */
-int vxc_words_quote(struct vxc_buffer *out, const char *text);
+[[nodiscard]] int vxc_words_quote(struct vxc_buffer *out, const char *text);
 
 #endif

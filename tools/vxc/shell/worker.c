@@ -84,7 +84,8 @@ static bool is_lock_run_command(char **words, size_t count)
     return false;
 }
 
-static int run_captured(struct vxc_client_cache *cache, int capture, int argc, char **argv)
+[[nodiscard]] static int run_captured(struct vxc_client_cache *cache, int capture, int argc,
+                                      char **argv)
 {
     const int out = dup(STDOUT_FILENO), err = dup(STDERR_FILENO);
     const int null_fd = open("/dev/null", O_WRONLY | O_CLOEXEC);
@@ -105,8 +106,9 @@ static int run_captured(struct vxc_client_cache *cache, int capture, int argc, c
     return status;
 }
 
-static int run_request(const struct vxc_worker *worker, struct vxc_client_cache *cache,
-                       const struct worker_request *request, char *words)
+[[nodiscard]] static int run_request(const struct vxc_worker *worker,
+                                     struct vxc_client_cache *cache,
+                                     const struct worker_request *request, char *words)
 {
     char **argv = calloc((size_t)request->count + 1, sizeof *argv);
     int status;
@@ -219,7 +221,7 @@ static void become_worker(const struct vxc_worker *worker, int fd, pid_t shell)
 }
 
 /* Returns 0 or an errno. */
-static int start_worker(struct vxc_worker *worker)
+[[nodiscard]] static int start_worker(struct vxc_worker *worker)
 {
     const pid_t shell = getpid();
     int ends[2];
@@ -245,7 +247,7 @@ static int start_worker(struct vxc_worker *worker)
 }
 
 /* Waits for the worker to exit, and returns its status in sh's convention. */
-static int reap_worker(struct vxc_worker *worker)
+[[nodiscard]] static int reap_worker(struct vxc_worker *worker)
 {
     int status = 0;
 
@@ -268,7 +270,7 @@ void vxc_worker_deinit(struct vxc_worker *worker)
 
 /* Waits until the worker responds or exits. Forwards SIGTERM and SIGHUP, so that the command
  * terminates as it would outside the shell; Ctrl-C reaches it from the terminal. */
-static int await_response(struct vxc_worker *worker)
+[[nodiscard]] static int await_response(struct vxc_worker *worker)
 {
     struct worker_response response;
     siginfo_t end = {.si_pid = 0};
@@ -317,8 +319,8 @@ static bool send_request(const struct vxc_worker *worker, const char *const *wor
     return sent;
 }
 
-static int run_in_worker(struct vxc_worker *worker, const char *const *words, size_t count,
-                         bool captured)
+[[nodiscard]] static int run_in_worker(struct vxc_worker *worker, const char *const *words,
+                                       size_t count, bool captured)
 {
     /* If the worker exited before it received the command, start a new one. */
     for (int attempt = 0; attempt < 2; attempt++) {

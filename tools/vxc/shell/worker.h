@@ -22,10 +22,10 @@ struct vxc_worker {
 
 void vxc_worker_init(struct vxc_worker *worker, bool takes_input);
 /* Runs a command and returns its exit status. */
-int vxc_worker_run(struct vxc_worker *worker, const char *const *words, size_t count);
+[[nodiscard]] int vxc_worker_run(struct vxc_worker *worker, const char *const *words, size_t count);
 /* Runs a command silently, and appends its standard output to `out` if it succeeds. */
-int vxc_worker_run_captured(struct vxc_worker *worker, const char *const *words, size_t count,
-                            struct vxc_buffer *out);
+[[nodiscard]] int vxc_worker_run_captured(struct vxc_worker *worker, const char *const *words,
+                                          size_t count, struct vxc_buffer *out);
 void vxc_worker_deinit(struct vxc_worker *worker);
 
 /* Returns and clears the last signal that the shell itself received; 0 = none. */

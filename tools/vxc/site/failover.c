@@ -28,7 +28,8 @@ static bool can_coordinate_for_site(const struct vxc_status_poll_row *row, const
            vxc_status_member(status, status->node_id) != NULL;
 }
 
-static int fail_no_coordinator(const struct failover *f, const struct vxc_status_poll *status_poll)
+[[nodiscard]] static int fail_no_coordinator(const struct failover *f,
+                                             const struct vxc_status_poll *status_poll)
 {
     struct vxc_diagnosis diagnosis;
     const struct vxc_topology *t = &diagnosis.topology;
@@ -55,7 +56,7 @@ static int fail_no_coordinator(const struct failover *f, const struct vxc_status
 }
 
 /* Replaces the command's client with one that is connected to a node of the site. */
-static int connect_to_site(struct failover *f)
+[[nodiscard]] static int connect_to_site(struct failover *f)
 {
     struct vxc_cli *cli = f->cli;
     struct vxc_status_poll status_poll;
@@ -178,7 +179,7 @@ static bool is_refusal(int code)
     }
 }
 
-static int send_request(struct failover *f, bool is_dry_run)
+[[nodiscard]] static int send_request(struct failover *f, bool is_dry_run)
 {
     struct vxc_cli *cli = f->cli;
     struct vxc_request request = vxc_request(VXC_CALL_SITE_FAILOVER);
@@ -212,7 +213,7 @@ static int send_request(struct failover *f, bool is_dry_run)
     return status;
 }
 
-static int confirm(struct failover *f)
+[[nodiscard]] static int confirm(struct failover *f)
 {
     const struct vxc_request probe = vxc_request(VXC_CALL_STATUS);
     struct vxc_reply reply;
@@ -227,7 +228,7 @@ static int confirm(struct failover *f)
     return rv != 0 ? rv : vxc_cli_call(f->cli, &probe, &reply);
 }
 
-static int fail_over(struct failover *f)
+[[nodiscard]] static int fail_over(struct failover *f)
 {
     struct vxc_cli *cli = f->cli;
     int rv = vxc_cli_has(cli, VXC_OPTION_YES) ? 0 : confirm(f);

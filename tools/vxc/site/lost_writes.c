@@ -14,8 +14,8 @@ struct saved_log_totals {
 };
 
 /* Finds the last entry that the failover kept; term 0 = unknown. */
-static int find_last_kept_entry(struct vxc_cli *cli, const char *data, uint64_t *index,
-                                uint64_t *term)
+[[nodiscard]] static int find_last_kept_entry(struct vxc_cli *cli, const char *data,
+                                              uint64_t *index, uint64_t *term)
 {
     struct vxc_failover_removal fence;
     struct vxc_error err;
@@ -45,8 +45,8 @@ static int find_last_kept_entry(struct vxc_cli *cli, const char *data, uint64_t 
     return rv;
 }
 
-static int summarize_log(struct vxc_cli *cli, uint64_t index, uint64_t term,
-                         const struct vxc_log_listing *log)
+[[nodiscard]] static int summarize_log(struct vxc_cli *cli, uint64_t index, uint64_t term,
+                                       const struct vxc_log_listing *log)
 {
     const bool is_shorter = log->last_index < index;
     const uint64_t own_term = is_shorter ? log->last_term : log->term_at_start;
@@ -107,8 +107,8 @@ static void summarize_saved_log(struct vxc_cli *cli, const char *path, uint64_t 
 }
 
 /* Lists the discarded entries that a surviving member saved. Returns 0 or an exit status. */
-static int list_saved_lost_writes(struct vxc_cli *cli, const char *data,
-                                  struct saved_log_totals *saved_logs)
+[[nodiscard]] static int list_saved_lost_writes(struct vxc_cli *cli, const char *data,
+                                                struct saved_log_totals *saved_logs)
 {
     struct vxc_lost_writes found = {0};
     struct vxc_log_listing log;

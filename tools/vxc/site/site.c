@@ -26,7 +26,8 @@ void vxc_site_print_error(const struct vxc_status_poll_row *row)
     }
 }
 
-static int fail_unreachable(struct vxc_cli *cli, const struct vxc_status_poll *status_poll)
+[[nodiscard]] static int fail_unreachable(struct vxc_cli *cli,
+                                          const struct vxc_status_poll *status_poll)
 {
     for (const struct vxc_status_poll_row *r = status_poll->rows;
          r < status_poll->rows + status_poll->count; r++) {

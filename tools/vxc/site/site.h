@@ -7,12 +7,12 @@
 /* An int result is 0, or an exit status after a message. */
 
 /* Validates a site name from the command line. */
-int vxc_site_check_name(const struct vxc_cli *cli, const char *name);
+[[nodiscard]] int vxc_site_check_name(const struct vxc_cli *cli, const char *name);
 
 /* Polls the endpoints and all members that they know, without needing a primary. Fails if no node
  * responds or if the nodes belong to different clusters. The caller always frees `status_poll`. */
-int vxc_site_poll_nodes(struct vxc_cli *cli, struct vxc_status_poll *status_poll,
-                        vxc_poll_once_done_cb is_done, const void *data);
+[[nodiscard]] int vxc_site_poll_nodes(struct vxc_cli *cli, struct vxc_status_poll *status_poll,
+                                      vxc_poll_once_done_cb is_done, const void *data);
 
 /* Prints why a node did not respond, as an indented line after an error message. */
 void vxc_site_print_error(const struct vxc_status_poll_row *row);
@@ -41,9 +41,9 @@ constexpr unsigned VXC_SITE_LOSS_SIZE = 320;
 void vxc_site_describe_loss(const struct vxc_failover_record *failover,
                             char text[VXC_SITE_LOSS_SIZE]);
 
-int vxc_run_site_status(struct vxc_cli *cli);
-int vxc_run_site_switchover(struct vxc_cli *cli);
-int vxc_run_site_failover(struct vxc_cli *cli);
-int vxc_run_site_lost_writes(struct vxc_cli *cli);
+[[nodiscard]] int vxc_run_site_status(struct vxc_cli *cli);
+[[nodiscard]] int vxc_run_site_switchover(struct vxc_cli *cli);
+[[nodiscard]] int vxc_run_site_failover(struct vxc_cli *cli);
+[[nodiscard]] int vxc_run_site_lost_writes(struct vxc_cli *cli);
 
 #endif

@@ -27,7 +27,8 @@ static json_t *site_json(const struct vxc_topology *t, const struct vxc_site *si
                      "member_ids", ids);
 }
 
-static int show_json(struct vxc_cli *cli, const struct vxc_topology *t, json_t *last_failover)
+[[nodiscard]] static int show_json(struct vxc_cli *cli, const struct vxc_topology *t,
+                                   json_t *last_failover)
 {
     json_t *sites = json_array();
 
@@ -124,7 +125,8 @@ static void show_summary(struct vxc_cli *cli, const struct vxc_topology *t, cons
     }
 }
 
-static int show_site_status(struct vxc_cli *cli, const struct vxc_status_poll *status_poll)
+[[nodiscard]] static int show_site_status(struct vxc_cli *cli,
+                                          const struct vxc_status_poll *status_poll)
 {
     struct vxc_diagnosis diagnosis;
     const struct vxc_topology *t = &diagnosis.topology;

@@ -37,7 +37,7 @@ static bool format_fewer_voters_warning(const struct switchover *s, const struct
     return site->members < s->before.voters;
 }
 
-static int confirm(struct switchover *s, const struct vxc_site *site)
+[[nodiscard]] static int confirm(struct switchover *s, const struct vxc_site *site)
 {
     struct vxc_cli *cli = s->cli;
     const bool is_spread = s->before.voting_sites >= SITES_SAFE;
@@ -64,7 +64,7 @@ static int confirm(struct switchover *s, const struct vxc_site *site)
     return vxc_cli_prompt(cli, question);
 }
 
-static int check_and_confirm_switchover(struct switchover *s)
+[[nodiscard]] static int check_and_confirm_switchover(struct switchover *s)
 {
     struct vxc_cli *cli = s->cli;
     struct vxc_members members;
@@ -154,7 +154,7 @@ static void request_switchover_step(struct switchover *s, uint64_t timeout_ms)
 
 /* The timeout restarts only when fewer steps remain than ever before, so two switchovers in
  * opposite directions do not run forever. */
-static int run_switchover_steps(struct switchover *s)
+[[nodiscard]] static int run_switchover_steps(struct switchover *s)
 {
     struct vxc_cli *cli = s->cli;
     struct vxc_site_call *call = &s->call;

@@ -40,7 +40,8 @@ enum {
     NODE_FILE_SIZE = 40, /* since format 2 */
 };
 
-static int fail_errno(struct vxc_offline_save *w, const char *operation, const char *name)
+[[nodiscard]] static int fail_errno(struct vxc_offline_save *w, const char *operation,
+                                    const char *name)
 {
     return vxc_error_set(&w->err, vxc_error_from_errno(errno), "%s%s%s: %s: %s", w->data,
                          *name == '\0' ? "" : "/", name, operation, strerror(errno));
@@ -53,7 +54,7 @@ static bool has_file(const struct vxc_offline_save *w, const char *name)
 
 /* ---- lock and identity ---- */
 
-static int fail_locked(struct vxc_offline_save *w)
+[[nodiscard]] static int fail_locked(struct vxc_offline_save *w)
 {
     char text[32] = {0};
     long pid = pread(w->lock_fd, text, sizeof text - 1, 0) > 0 ? strtol(text, NULL, 10) : 0;
@@ -64,7 +65,7 @@ static int fail_locked(struct vxc_offline_save *w)
                          w->data, pid);
 }
 
-static int take_lock(struct vxc_offline_save *w)
+[[nodiscard]] static int take_lock(struct vxc_offline_save *w)
 {
     w->lock_fd = openat(w->dir_fd, "lock", O_RDONLY | O_CLOEXEC);
     for (int i = 0; w->lock_fd >= 0 && !vxc_try_lock_directory_shared(w->lock_fd); i++) {
@@ -77,7 +78,7 @@ static int take_lock(struct vxc_offline_save *w)
 }
 
 /* Returns the read result `rv`, or VXC_ELOCKED if a node may have changed the directory. */
-static int release_lock(struct vxc_offline_save *w, int rv)
+[[nodiscard]] static int release_lock(struct vxc_offline_save *w, int rv)
 {
     if (w->lock_fd >= 0) {
         (void)close(w->lock_fd); /* read-only */
@@ -121,7 +122,7 @@ int vxc_offline_save_read_identity(struct vxc_offline_save *w)
     return 0;
 }
 
-static int open_data_directory(struct vxc_offline_save *w)
+[[nodiscard]] static int open_data_directory(struct vxc_offline_save *w)
 {
     int rv;
 
@@ -138,7 +139,7 @@ static int open_data_directory(struct vxc_offline_save *w)
     return 0;
 }
 
-static int lock_data_directory(struct vxc_offline_save *w)
+[[nodiscard]] static int lock_data_directory(struct vxc_offline_save *w)
 {
     int rv = take_lock(w);
 
@@ -170,7 +171,7 @@ int vxc_offline_save_write_scratch(struct vxc_offline_save *w,
         w->scratch.parent, strerror(errno));
 }
 
-static int copy_bytes(struct vxc_offline_save *w, int from, uint64_t size)
+[[nodiscard]] static int copy_bytes(struct vxc_offline_save *w, int from, uint64_t size)
 {
     struct vxc_disk_writeback_progress trickle = {0};
     void *piece = vxc_malloc(COPY_SIZE);
@@ -192,7 +193,7 @@ static int copy_bytes(struct vxc_offline_save *w, int from, uint64_t size)
     return rv;
 }
 
-static int copy_state(struct vxc_offline_save *w, int from)
+[[nodiscard]] static int copy_state(struct vxc_offline_save *w, int from)
 {
     struct stat status;
     const int rv = vxc_scratch_open(&w->scratch, NULL, &w->err);
@@ -248,7 +249,7 @@ int vxc_offline_save_open_log(struct vxc_offline_save *w, bool may_omit_trailing
 }
 
 /* Returns VXC_ENOTFOUND if a corrupt state can be rebuilt, because the log starts at index 1. */
-static int fall_back_to_log(struct vxc_offline_save *w, int rv)
+[[nodiscard]] static int fall_back_to_log(struct vxc_offline_save *w, int rv)
 {
     if (rv != VXC_ECORRUPT || w->log == NULL || vxc_log_last_index(w->log) == 0 ||
         vxc_log_first_index(w->log) != 1) {
@@ -260,7 +261,7 @@ static int fall_back_to_log(struct vxc_offline_save *w, int rv)
     return VXC_ENOTFOUND;
 }
 
-static int open_state(struct vxc_offline_save *w)
+[[nodiscard]] static int open_state(struct vxc_offline_save *w)
 {
     const struct vxc_store_options options = {.synchronous = true};
     const int fd = openat(w->dir_fd, "state/data.mdb", O_RDONLY | O_CLOEXEC);
@@ -284,7 +285,7 @@ static int open_state(struct vxc_offline_save *w)
                : vxc_scratch_open_store(&w->scratch, &options, &w->store, &w->err);
 }
 
-static int apply_log_to_state(struct vxc_offline_save *w)
+[[nodiscard]] static int apply_log_to_state(struct vxc_offline_save *w)
 {
     static const uint8_t none[sizeof w->report.cluster_id];
     int rv = vxc_fsm_catch_up(w->store, w->log, NULL, &w->report, &w->err);
@@ -335,8 +336,8 @@ static int write_to_pipe(void *data, const void *bytes, size_t size, struct vxc_
                                    should_continue, data, err);
 }
 
-static int write_to_stream(struct vxc_offline_save *w,
-                           const struct vxc_snapshot_write_options *options)
+[[nodiscard]] static int write_to_stream(struct vxc_offline_save *w,
+                                         const struct vxc_snapshot_write_options *options)
 {
     const int rv = vxc_snapshot_stream(w->store, (struct vxc_snapshot_sink){w, write_to_pipe},
                                        options, &w->bar.hooks, &w->info, &w->err);
@@ -344,7 +345,7 @@ static int write_to_stream(struct vxc_offline_save *w,
     return rv != 0 ? rv : vxc_snapshot_pipe_end(&w->pipe, &w->bar.hooks, &w->err);
 }
 
-static int write_snapshot(struct vxc_offline_save *w)
+[[nodiscard]] static int write_snapshot(struct vxc_offline_save *w)
 {
     const struct vxc_clock *clock = vxc_clock_system();
     struct vxc_snapshot_write_options options = {.compression = w->compression,

@@ -35,15 +35,15 @@ struct vxc_offline_save {
 };
 
 /* Opens the directory of --data, builds the state and writes it. Returns the exit status. */
-int vxc_offline_save_run(struct vxc_offline_save *save);
+[[nodiscard]] int vxc_offline_save_run(struct vxc_offline_save *save);
 
 /* Helpers for `build`; they return 0, or a code with `err`. */
-int vxc_offline_save_read_identity(struct vxc_offline_save *save);
-int vxc_offline_save_open_log(struct vxc_offline_save *save, bool may_omit_trailing);
+[[nodiscard]] int vxc_offline_save_read_identity(struct vxc_offline_save *save);
+[[nodiscard]] int vxc_offline_save_open_log(struct vxc_offline_save *save, bool may_omit_trailing);
 /* Writes the next bytes of the state to `scratch`. `trickle` must start zeroed. */
-int vxc_offline_save_write_scratch(struct vxc_offline_save *save,
-                                   struct vxc_disk_writeback_progress *trickle, uint64_t offset,
-                                   struct vxc_slice bytes);
+[[nodiscard]] int vxc_offline_save_write_scratch(struct vxc_offline_save *save,
+                                                 struct vxc_disk_writeback_progress *trickle,
+                                                 uint64_t offset, struct vxc_slice bytes);
 
 /* Warns, and returns true, if a site failover has removed the node. */
 bool vxc_offline_save_warn_fenced(const struct vxc_offline_save *save);

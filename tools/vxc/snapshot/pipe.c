@@ -20,7 +20,8 @@ enum {
     DRAIN_POLL_MS = 5,   /* between checks whether a pipe is empty */
 };
 
-static int open_stream(struct vxc_cli *cli, const char *path, struct vxc_snapshot_pipe *p)
+[[nodiscard]] static int open_stream(struct vxc_cli *cli, const char *path,
+                                     struct vxc_snapshot_pipe *p)
 {
     struct vxc_destination destination = {.kind = VXC_DESTINATION_DESCRIPTOR, .fd = STDOUT_FILENO};
     const bool is_dash = strcmp(path, "-") == 0;
@@ -82,7 +83,7 @@ void vxc_snapshot_pipe_close(struct vxc_snapshot_pipe *p)
     }
 }
 
-static int fail_write(const struct vxc_snapshot_pipe *p, struct vxc_error *err)
+[[nodiscard]] static int fail_write(const struct vxc_snapshot_pipe *p, struct vxc_error *err)
 {
     if (errno == EPIPE || errno == ECONNRESET) {
         return vxc_error_set(err, VXC_ECLOSED,
@@ -121,8 +122,8 @@ int vxc_snapshot_pipe_write(struct vxc_snapshot_pipe *p, const void *bytes, size
 }
 
 /* Waits until the pipe is empty, because the reader may exit without reading the buffered bytes. */
-static int drain(struct vxc_snapshot_pipe *p, const struct vxc_snapshot_progress *progress,
-                 struct vxc_error *err)
+[[nodiscard]] static int drain(struct vxc_snapshot_pipe *p,
+                               const struct vxc_snapshot_progress *progress, struct vxc_error *err)
 {
     struct pollfd fd = {.fd = p->fd};
     int unread;

@@ -20,15 +20,18 @@ struct vxc_snapshot_pipe {
 /* Opens `path` if it is a stream; "-" is standard output. Opening a FIFO waits for its reader.
  * Rejects a terminal. Returns 0, or an exit status after a message; close the pipe in either
  * case. */
-int vxc_snapshot_pipe_open(struct vxc_cli *cli, const char *path, struct vxc_snapshot_pipe *pipe);
+[[nodiscard]] int vxc_snapshot_pipe_open(struct vxc_cli *cli, const char *path,
+                                         struct vxc_snapshot_pipe *pipe);
 /* Writes the next bytes. While the pipe is full, calls on_wait regularly, which returns false to
  * cancel. Errors: VXC_ECANCELED, VXC_ECLOSED (the reader exited), VXC_ENOSPC, VXC_EIO. */
-int vxc_snapshot_pipe_write(struct vxc_snapshot_pipe *pipe, const void *bytes, size_t size,
-                            bool (*on_wait)(void *data), void *data, struct vxc_error *err);
+[[nodiscard]] int vxc_snapshot_pipe_write(struct vxc_snapshot_pipe *pipe, const void *bytes,
+                                          size_t size, bool (*on_wait)(void *data), void *data,
+                                          struct vxc_error *err);
 /* Finishes the stream: flushes a file, or waits until the reader has emptied a pipe. Fails like
  * vxc_snapshot_pipe_write(). */
-int vxc_snapshot_pipe_end(struct vxc_snapshot_pipe *pipe,
-                          const struct vxc_snapshot_progress *progress, struct vxc_error *err);
+[[nodiscard]] int vxc_snapshot_pipe_end(struct vxc_snapshot_pipe *pipe,
+                                        const struct vxc_snapshot_progress *progress,
+                                        struct vxc_error *err);
 void vxc_snapshot_pipe_close(struct vxc_snapshot_pipe *pipe);
 
 #endif

@@ -39,7 +39,8 @@ static bool wants_json(const struct vxc_cli *cli)
 
 /* ---- arguments ---- */
 
-static int parse_before_option(struct vxc_cli *cli, const char *text, struct replay_job *replay_job)
+[[nodiscard]] static int parse_before_option(struct vxc_cli *cli, const char *text,
+                                             struct replay_job *replay_job)
 {
     const char *dot = strchrnul(text, '.');
     uint64_t index, position = 0;
@@ -57,7 +58,7 @@ static int parse_before_option(struct vxc_cli *cli, const char *text, struct rep
     return 0;
 }
 
-static int parse_limit(struct vxc_cli *cli, struct replay_job *replay_job)
+[[nodiscard]] static int parse_limit(struct vxc_cli *cli, struct replay_job *replay_job)
 {
     const char *until = cli->value[VXC_OPTION_UNTIL];
     const char *before = cli->value[VXC_OPTION_BEFORE];
@@ -79,7 +80,7 @@ static int parse_limit(struct vxc_cli *cli, struct replay_job *replay_job)
                         until);
 }
 
-static int check_arguments(struct vxc_cli *cli)
+[[nodiscard]] static int check_arguments(struct vxc_cli *cli)
 {
     struct stat backup, output;
 
@@ -99,7 +100,7 @@ static int check_arguments(struct vxc_cli *cli)
 
 /* ---- the backup and the member ---- */
 
-static int open_backup(struct vxc_offline_save *s, struct replay_job *replay_job)
+[[nodiscard]] static int open_backup(struct vxc_offline_save *s, struct replay_job *replay_job)
 {
     const struct vxc_store_options options = {.synchronous = true};
     struct vxc_disk_writeback_progress trickle = {0};
@@ -130,8 +131,8 @@ static int open_backup(struct vxc_offline_save *s, struct replay_job *replay_job
     return rv != 0 ? rv : vxc_scratch_open_store(&s->scratch, &options, &s->store, &s->err);
 }
 
-static int read_member_state_info(struct vxc_offline_save *s,
-                                  struct vxc_fsm_catch_up_report *member)
+[[nodiscard]] static int read_member_state_info(struct vxc_offline_save *s,
+                                                struct vxc_fsm_catch_up_report *member)
 {
     struct vxc_inspection *view = NULL;
     struct vxc_store *store = NULL;
@@ -148,7 +149,8 @@ static int read_member_state_info(struct vxc_offline_save *s,
 
 /* ---- time ---- */
 
-static int read_wall_clock_offset(struct vxc_offline_save *s, struct replay_job *replay_job)
+[[nodiscard]] static int read_wall_clock_offset(struct vxc_offline_save *s,
+                                                struct replay_job *replay_job)
 {
     struct vxc_time_record record;
 

@@ -87,7 +87,8 @@ static void warn_of_restored_credentials(void)
 }
 
 /* Appends a vxcd command line with the options from which the configuration was read. */
-static int put_start_command_with_config(const struct vxc_cli *cli, struct vxc_buffer *line)
+[[nodiscard]] static int put_start_command_with_config(const struct vxc_cli *cli,
+                                                       struct vxc_buffer *line)
 {
     static const enum vxc_option_id ids[] = {VXC_OPTION_CONFIG, VXC_OPTION_DATA, VXC_OPTION_NODE_ID,
                                              VXC_OPTION_INITIAL_CLUSTER};
@@ -238,7 +239,7 @@ static bool on_progress(void *data, int step, uint64_t done, uint64_t total)
     return bar->on_progress(bar->data, (enum vxc_snapshot_step)step, done, total);
 }
 
-static int fail(struct restore *r, int code)
+[[nodiscard]] static int fail(struct restore *r, int code)
 {
     const int status = vxc_snapshot_fail(r->cli, &r->bar, code, &r->err);
 
@@ -251,8 +252,8 @@ static int fail(struct restore *r, int code)
 
 /* Running members do not need initial-cluster, so their configurations may lack it. Each member
  * restored without it would form its own single-node cluster. */
-static int check_initial_cluster_is_set(const struct restore *r,
-                                        const struct vxc_snapshot_metadata *info)
+[[nodiscard]] static int check_initial_cluster_is_set(const struct restore *r,
+                                                      const struct vxc_snapshot_metadata *info)
 {
     const struct vxc_restore_target *t = &r->target;
     struct vxc_configuration saved;
@@ -283,7 +284,7 @@ static int check_initial_cluster_is_set(const struct restore *r,
     return 0;
 }
 
-static int check_space(const char *data, uint64_t bytes, struct vxc_error *err)
+[[nodiscard]] static int check_space(const char *data, uint64_t bytes, struct vxc_error *err)
 {
     struct vxc_capacity disk = vxc_capacity_of_file_system(data);
     char parent[PATH_MAX];
@@ -302,7 +303,7 @@ static int check_space(const char *data, uint64_t bytes, struct vxc_error *err)
 }
 
 /* Exits with the status that the restore would have, as far as that is known without writing. */
-static int dry_run(struct restore *r)
+[[nodiscard]] static int dry_run(struct restore *r)
 {
     uint8_t cluster_id[VXC_SNAPSHOT_CLUSTER_ID_SIZE];
     struct vxc_snapshot_unpacked view;
@@ -327,7 +328,7 @@ static int dry_run(struct restore *r)
     return rv != 0 ? fail(r, rv) : 0;
 }
 
-static int restore_from(struct restore *r, struct vxc_snapshot_reader *reader)
+[[nodiscard]] static int restore_from(struct restore *r, struct vxc_snapshot_reader *reader)
 {
     const struct vxc_restore_target *t = &r->target;
     struct vxc_restore_report report;
@@ -353,7 +354,7 @@ static int restore_from(struct restore *r, struct vxc_snapshot_reader *reader)
     return 0;
 }
 
-static int restore(struct restore *r)
+[[nodiscard]] static int restore(struct restore *r)
 {
     struct vxc_snapshot_reader reader;
     int rv = vxc_snapshot_reader_open_file_or_pipe(r->input.path, &r->bar.hooks, &reader, &r->err);

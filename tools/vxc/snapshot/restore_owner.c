@@ -31,7 +31,7 @@ static bool read_id(const char *text, uint32_t *id)
 }
 
 /* USER[:GROUP], by name or number. */
-static int parse_owner(struct vxc_cli *cli, struct vxc_restore_target *t)
+[[nodiscard]] static int parse_owner(struct vxc_cli *cli, struct vxc_restore_target *t)
 {
     const char *text = cli->value[VXC_OPTION_OWNER];
     const size_t size = strcspn(text, ":");

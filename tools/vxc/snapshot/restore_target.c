@@ -132,7 +132,7 @@ static void report_problem(void *data, bool is_fatal, const char *text)
     }
 }
 
-static int copy_text(struct vxc_cli *cli, const char *text, char **copy)
+[[nodiscard]] static int copy_text(struct vxc_cli *cli, const char *text, char **copy)
 {
     *copy = text == NULL ? NULL : strdup(text);
     return text != NULL && *copy == NULL ? vxc_cli_fail_code(cli, VXC_ENOMEM, "") : 0;
@@ -163,7 +163,7 @@ static void store_value(void *data, const struct vxc_config_value *value)
     }
 }
 
-static int read_configuration(struct vxc_cli *cli, struct vxc_restore_target *target)
+[[nodiscard]] static int read_configuration(struct vxc_cli *cli, struct vxc_restore_target *target)
 {
     const char *path = cli->value[VXC_OPTION_CONFIG];
     const char *words[3 + 2 * SHARED_COUNT + 1] = {"vxcd", "--config", path};
@@ -203,7 +203,7 @@ static int read_configuration(struct vxc_cli *cli, struct vxc_restore_target *ta
 /* ---- flags alone ---- */
 
 /* As vxcd does: --node-id, else VERTX_CLUSTER_NODE_ID, else 1. */
-static int read_node_id(struct vxc_cli *cli, uint64_t *id)
+[[nodiscard]] static int read_node_id(struct vxc_cli *cli, uint64_t *id)
 {
     const char *text = getenv("VERTX_CLUSTER_NODE_ID");
 
@@ -220,7 +220,7 @@ static int read_node_id(struct vxc_cli *cli, uint64_t *id)
     return 0;
 }
 
-static int read_flags(struct vxc_cli *cli, struct vxc_restore_target *target)
+[[nodiscard]] static int read_flags(struct vxc_cli *cli, struct vxc_restore_target *target)
 {
     int rv = read_node_id(cli, &target->node_id);
 

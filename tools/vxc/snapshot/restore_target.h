@@ -24,10 +24,10 @@ struct vxc_restore_target {
 };
 
 /* Returns 0, or an exit status after a message. Free the target in either case. */
-int vxc_restore_target_read(struct vxc_cli *cli, struct vxc_restore_target *target);
+[[nodiscard]] int vxc_restore_target_read(struct vxc_cli *cli, struct vxc_restore_target *target);
 void vxc_restore_target_free(struct vxc_restore_target *target);
 
 /* Fills in the owner of a target whose other fields are set. Returns 0 or an exit status. */
-int vxc_restore_choose_owner(struct vxc_cli *cli, struct vxc_restore_target *target);
+[[nodiscard]] int vxc_restore_choose_owner(struct vxc_cli *cli, struct vxc_restore_target *target);
 
 #endif

@@ -40,7 +40,7 @@ struct save {
 
 /* ---- the node ---- */
 
-static int show_progress(struct save *s, struct vxc_error *err)
+[[nodiscard]] static int show_progress(struct save *s, struct vxc_error *err)
 {
     const struct vxc_snapshot_record *r = &s->download.snapshot;
     const struct vxc_snapshot_progress *bar = &s->bar.hooks;
@@ -131,7 +131,7 @@ static int write_piece(void *data, const void *bytes, size_t size, struct vxc_er
     return s->code;
 }
 
-static int download(struct save *s, enum vxc_snapshot_codec compression)
+[[nodiscard]] static int download(struct save *s, enum vxc_snapshot_codec compression)
 {
     if (s->path != NULL) {
         int rv;
@@ -149,7 +149,7 @@ static int download(struct save *s, enum vxc_snapshot_codec compression)
 /* The node discards a snapshot when the connection closes, so the download then restarts. It fails
  * instead if bytes have already gone to a stream, or if no attempt has gotten further than the
  * earlier ones within the timeout. */
-static int download_with_restarts(struct save *s, enum vxc_snapshot_codec compression)
+[[nodiscard]] static int download_with_restarts(struct save *s, enum vxc_snapshot_codec compression)
 {
     uint64_t farthest = 0;
     uint64_t advanced_ms = 0;
@@ -174,7 +174,7 @@ static int download_with_restarts(struct save *s, enum vxc_snapshot_codec compre
 
 /* ---- the command ---- */
 
-static int fail(struct save *s)
+[[nodiscard]] static int fail(struct save *s)
 {
     int rv;
 
@@ -199,7 +199,7 @@ static int fail(struct save *s)
     return rv;
 }
 
-static int save(struct save *s, enum vxc_snapshot_codec compression)
+[[nodiscard]] static int save(struct save *s, enum vxc_snapshot_codec compression)
 {
     int rv;
 

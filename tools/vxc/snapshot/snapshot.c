@@ -67,8 +67,8 @@ static int run_verify(struct vxc_cli *cli)
                         : vxc_snapshot_show(cli, vxc_snapshot_describe(&info, input.name));
 }
 
-static int resolve_namespaces(const struct vxc_cli *cli, struct vxc_store *store,
-                              const json_t *items, struct vxc_error *err)
+[[nodiscard]] static int resolve_namespaces(const struct vxc_cli *cli, struct vxc_store *store,
+                                            const json_t *items, struct vxc_error *err)
 {
     json_t *names = json_object();
     const int rv = vxc_snapshot_read_namespaces(store, names, err);
@@ -269,8 +269,9 @@ static int look_up_object_header(void *data, enum vxc_database db, uint64_t obje
     return vxc_store_get(data, db, vxc_row_key_slice(&key), body, NULL);
 }
 
-static int export_database(struct vxc_cli *cli, struct vxc_store *store, enum vxc_database db,
-                           uint64_t *left, struct vxc_error *err)
+[[nodiscard]] static int export_database(struct vxc_cli *cli, struct vxc_store *store,
+                                         enum vxc_database db, uint64_t *left,
+                                         struct vxc_error *err)
 {
     struct vxc_buffer address = {0};
     const struct vxc_row_resolver resolver = {store, look_up_object_header, &address};

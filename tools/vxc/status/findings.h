@@ -21,10 +21,10 @@ json_t *vxc_findings_json(const struct vxc_diagnosis *diagnosis, enum vxc_severi
 
 /* Prints the findings of these checks or rules (separated by spaces; NULL = all) as warnings.
  * Returns VXC_EXIT_INTEGRITY if the nodes do not form one cluster, else 0. */
-int vxc_findings_warn(const struct vxc_diagnosis *diagnosis, const char *checks);
+[[nodiscard]] int vxc_findings_warn(const struct vxc_diagnosis *diagnosis, const char *checks);
 
 /* Prints the value as one line and releases it. Returns 0, or an exit status after a message. */
-int vxc_print_json(struct vxc_cli *cli, json_t *value);
+[[nodiscard]] int vxc_print_json(struct vxc_cli *cli, json_t *value);
 
 /* The problems of diagnosis->nodes[node], worded for a table. JSON keeps the wording of earlier
  * releases. */

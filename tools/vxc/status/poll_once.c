@@ -44,7 +44,8 @@ static void merge_rows_of_same_node(struct vxc_status_poll *status_poll)
 #define CLIENT_NAME "vxc status"
 
 /* A member without a usable address is shown as unreachable. */
-static int request_row_status(struct vxc_status_poll *status_poll, struct vxc_status_poll_row *row)
+[[nodiscard]] static int request_row_status(struct vxc_status_poll *status_poll,
+                                            struct vxc_status_poll_row *row)
 {
     const int rv = vxc_status_poll_request(status_poll, row);
 
@@ -74,7 +75,8 @@ static void await_all(struct vxc_status_poll *status_poll)
 
 /* Polls all rows and the endpoints, then disconnects. Returns 0, or an exit status after a
  * message. */
-static int poll_once(struct vxc_cli *cli, struct vxc_status_poll *status_poll, uint64_t timeout_ms)
+[[nodiscard]] static int poll_once(struct vxc_cli *cli, struct vxc_status_poll *status_poll,
+                                   uint64_t timeout_ms)
 {
     int rv = VXC_OK;
 
@@ -143,7 +145,7 @@ json_t *vxc_poll_once_request(struct vxc_cli *cli, const char *address, uint64_t
 enum { REFRESH_ROUNDS = 2 };
 
 /* Polls a member unless it has a row already. */
-static int add_member(struct vxc_status_poll *status_poll, const json_t *member)
+[[nodiscard]] static int add_member(struct vxc_status_poll *status_poll, const json_t *member)
 {
     const uint64_t id = vxc_status_number(member, "id");
     const char *address = json_string_value(json_object_get(member, "address"));
@@ -165,7 +167,8 @@ static int add_member(struct vxc_status_poll *status_poll, const json_t *member)
     return row == NULL ? VXC_OK : request_row_status(status_poll, row);
 }
 
-static int add_members(struct vxc_status_poll *status_poll, struct vxc_status_poll_row *row)
+[[nodiscard]] static int add_members(struct vxc_status_poll *status_poll,
+                                     struct vxc_status_poll_row *row)
 {
     const json_t *members = json_object_get(row->status, "members");
     int rv = VXC_OK;

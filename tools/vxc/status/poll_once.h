@@ -11,20 +11,20 @@ constexpr unsigned VXC_STATUS_POLL_MS = 2000;
 /* Polls `members` (empty if they are unknown) and the command's endpoints, with one row per node.
  * Takes at most VXC_STATUS_POLL_MS or --timeout, whichever is less. Returns 0, or an exit status
  * after a message. */
-int vxc_poll_once(struct vxc_cli *cli, const struct vxc_members *members,
-                  struct vxc_status_poll *status_poll);
+[[nodiscard]] int vxc_poll_once(struct vxc_cli *cli, const struct vxc_members *members,
+                                struct vxc_status_poll *status_poll);
 
 /* Polls the command's endpoints, and each member as soon as a response names it, so a hung endpoint
  * does not delay the others. Stops early at a row for which `is_done` (may be NULL) returns true.
  * The nodes that responded stay connected. Returns like vxc_poll_once(). */
 typedef bool (*vxc_poll_once_done_cb)(const struct vxc_status_poll_row *row, const void *data);
-int vxc_poll_once_discover(struct vxc_cli *cli, uint64_t timeout_ms,
-                           struct vxc_status_poll *status_poll, vxc_poll_once_done_cb is_done,
-                           const void *data);
+[[nodiscard]] int vxc_poll_once_discover(struct vxc_cli *cli, uint64_t timeout_ms,
+                                         struct vxc_status_poll *status_poll,
+                                         vxc_poll_once_done_cb is_done, const void *data);
 
 /* After vxc_poll_once_discover(), polls the nodes that responded again, so that each status is
  * about one round trip old. */
-int vxc_poll_once_refresh(struct vxc_cli *cli, struct vxc_status_poll *status_poll);
+[[nodiscard]] int vxc_poll_once_refresh(struct vxc_cli *cli, struct vxc_status_poll *status_poll);
 
 struct vxc_poll_once_response {
     struct vxc_status parsed; /* valid if there is a status */

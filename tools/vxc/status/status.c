@@ -269,7 +269,7 @@ static void compare_digests(const struct vxc_status_poll *status_poll, struct di
 }
 
 /* Requests a checkpoint. Returns 0, or an exit status after a message. */
-static int request_checkpoint(struct vxc_cli *cli, struct digest_comparison *c)
+[[nodiscard]] static int request_checkpoint(struct vxc_cli *cli, struct digest_comparison *c)
 {
     const struct vxc_request request = vxc_request(VXC_CALL_CHECKPOINT);
     struct vxc_reply reply;
@@ -280,8 +280,9 @@ static int request_checkpoint(struct vxc_cli *cli, struct digest_comparison *c)
 }
 
 /* Polls until the responding members' digests are comparable, or --timeout expires. */
-static int await_checkpoint(struct vxc_cli *cli, const struct vxc_members *members,
-                            struct vxc_status_poll *status_poll, struct digest_comparison *c)
+[[nodiscard]] static int await_checkpoint(struct vxc_cli *cli, const struct vxc_members *members,
+                                          struct vxc_status_poll *status_poll,
+                                          struct digest_comparison *c)
 {
     const struct vxc_clock *clock = vxc_clock_system();
     const uint64_t deadline_ms = vxc_clock_ms(clock) + cli->timeout_ms;
@@ -301,8 +302,9 @@ static int await_checkpoint(struct vxc_cli *cli, const struct vxc_members *membe
     }
 }
 
-static int report_checkpoint(struct vxc_cli *cli, const struct vxc_status_poll *status_poll,
-                             const struct digest_comparison *c)
+[[nodiscard]] static int report_checkpoint(struct vxc_cli *cli,
+                                           const struct vxc_status_poll *status_poll,
+                                           const struct digest_comparison *c)
 {
     for (size_t i = 0; i < status_poll->count; i++) {
         if (status_poll->rows[i].status == NULL) {
@@ -348,7 +350,7 @@ static json_t *checkpoint_json(const struct digest_comparison *c)
 /* ---- the status command ---- */
 
 /* Retries until --timeout. */
-static int request_any_node_status(struct vxc_cli *cli, json_t **status)
+[[nodiscard]] static int request_any_node_status(struct vxc_cli *cli, json_t **status)
 {
     const struct vxc_request request = vxc_request(VXC_CALL_STATUS);
     struct vxc_reply reply;

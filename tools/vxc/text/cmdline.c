@@ -16,13 +16,13 @@
 
 /* ---- words ---- */
 
-static int put_text(struct vxc_buffer *out, const char *text)
+[[nodiscard]] static int put_text(struct vxc_buffer *out, const char *text)
 {
     return vxc_buffer_append(out, text, strlen(text));
 }
 
 /* Escapes the brackets of an IPv6 address, which a shell would treat as a glob. */
-static int put_escaping_brackets(struct vxc_buffer *out, const char *word)
+[[nodiscard]] static int put_escaping_brackets(struct vxc_buffer *out, const char *word)
 {
     int rv = 0;
 
@@ -135,8 +135,9 @@ static struct listen_info listen_info_of(uint64_t id, const char *list)
     return info;
 }
 
-static int put_security_options(struct vxc_buffer *out, const struct listen_info *info,
-                                bool has_peers, bool require_auth, bool *secret_is_new)
+[[nodiscard]] static int put_security_options(struct vxc_buffer *out,
+                                              const struct listen_info *info, bool has_peers,
+                                              bool require_auth, bool *secret_is_new)
 {
     const char *secret = getenv_nonempty("VERTX_CLUSTER_SECRET_FILE");
     const char *admin_name = getenv_nonempty("VERTX_CLUSTER_ADMIN_NAME");
@@ -184,7 +185,7 @@ int vxc_cmdline_put_vxcd_start(struct vxc_buffer *out, const char *data, uint64_
 
 /* ---- the running command ---- */
 
-static int put_own_options(struct vxc_buffer *out, const struct vxc_cli *cli)
+[[nodiscard]] static int put_own_options(struct vxc_buffer *out, const struct vxc_cli *cli)
 {
     int rv = 0;
 

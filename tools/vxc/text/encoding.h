@@ -19,14 +19,15 @@ enum vxc_encoding vxc_encoding_of(struct vxc_slice prefix, bool at_end);
 
 /* Appends the complete UTF-16 characters of `text` as UTF-8, and sets *consumed to their size.
  * Returns 0, VXC_ENOMEM, or VXC_EINVAL for an unpaired surrogate at *consumed. */
-int vxc_encoding_convert(enum vxc_encoding from, struct vxc_slice text, size_t *consumed,
-                         struct vxc_buffer *out);
+[[nodiscard]] int vxc_encoding_convert(enum vxc_encoding from, struct vxc_slice text,
+                                       size_t *consumed, struct vxc_buffer *out);
 
 /* Skips leading byte order marks. */
 struct vxc_slice vxc_encoding_skip_bom(struct vxc_slice text);
 
 /* Sets *utf8 to the whole text without byte order marks. It points into `text`, or into *out after
  * a conversion. Returns 0, VXC_EINVAL (invalid UTF-16) or VXC_ENOMEM. */
-int vxc_encoding_to_utf8(struct vxc_slice text, struct vxc_buffer *out, struct vxc_slice *utf8);
+[[nodiscard]] int vxc_encoding_to_utf8(struct vxc_slice text, struct vxc_buffer *out,
+                                       struct vxc_slice *utf8);
 
 #endif

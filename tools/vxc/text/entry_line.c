@@ -36,7 +36,7 @@ const char *vxc_entry_type_name(enum vxc_entry_kind kind)
     return type_members[kind][0];
 }
 
-static int fail_line(struct vxc_entry_line *entry, const char *format, ...)
+[[nodiscard]] static int fail_line(struct vxc_entry_line *entry, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
 static int fail_line(struct vxc_entry_line *entry, const char *format, ...)
@@ -50,8 +50,9 @@ static int fail_line(struct vxc_entry_line *entry, const char *format, ...)
 }
 
 /* Reads a string member, and decodes it from base64 if `name` ends in 64. */
-static int read_bytes(struct vxc_entry_line *entry, const json_t *member, const char *name,
-                      struct vxc_buffer *decoded, struct vxc_bytes *bytes)
+[[nodiscard]] static int read_bytes(struct vxc_entry_line *entry, const json_t *member,
+                                    const char *name, struct vxc_buffer *decoded,
+                                    struct vxc_bytes *bytes)
 {
     const size_t size = strcspn(name, "6");
 
@@ -73,7 +74,7 @@ static int read_bytes(struct vxc_entry_line *entry, const json_t *member, const 
 }
 
 /* Accepts 5000.0 and null, which data frame tools write for a column with missing numbers. */
-static int read_ttl(struct vxc_entry_line *entry, const json_t *member)
+[[nodiscard]] static int read_ttl(struct vxc_entry_line *entry, const json_t *member)
 {
     const double real = json_real_value(member);
 
@@ -90,7 +91,7 @@ static int read_ttl(struct vxc_entry_line *entry, const json_t *member)
     return VXC_OK;
 }
 
-static int read_number(struct vxc_entry_line *entry, const json_t *member)
+[[nodiscard]] static int read_number(struct vxc_entry_line *entry, const json_t *member)
 {
     if (!json_is_integer(member)) {
         return fail_line(entry, "\"value\" must be an integer");
@@ -100,8 +101,8 @@ static int read_number(struct vxc_entry_line *entry, const json_t *member)
     return VXC_OK;
 }
 
-static int fail_unknown_member(struct vxc_entry_line *entry, const struct line_schema *schema,
-                               const char *name)
+[[nodiscard]] static int fail_unknown_member(struct vxc_entry_line *entry,
+                                             const struct line_schema *schema, const char *name)
 {
     struct vxc_buffer shown = {0};
     const char *suggestion;
@@ -122,8 +123,8 @@ static int fail_unknown_member(struct vxc_entry_line *entry, const struct line_s
     return rv;
 }
 
-static int read_member(enum vxc_entry_kind kind, struct vxc_entry_line *entry, const char *name,
-                       const json_t *member)
+[[nodiscard]] static int read_member(enum vxc_entry_kind kind, struct vxc_entry_line *entry,
+                                     const char *name, const json_t *member)
 {
     const struct line_schema *schema = &schemas[kind];
     size_t i = 0;
@@ -147,7 +148,7 @@ static int read_member(enum vxc_entry_kind kind, struct vxc_entry_line *entry, c
 }
 
 /* Escapes jansson's message, because it may quote arbitrary bytes of the line. */
-static int fail_invalid_json(struct vxc_entry_line *entry, const json_error_t *error)
+[[nodiscard]] static int fail_invalid_json(struct vxc_entry_line *entry, const json_error_t *error)
 {
     struct vxc_buffer shown = {0};
     int rv = VXC_ENOMEM;
@@ -180,7 +181,7 @@ bool vxc_entry_line_is_too_complex(struct vxc_slice prefix)
 }
 
 /* Finds and reads the member that names the object. */
-static int read_object_type_and_name(struct vxc_entry_line *entry, const char **type)
+[[nodiscard]] static int read_object_type_and_name(struct vxc_entry_line *entry, const char **type)
 {
     for (int kind = 0; kind < VXC_ENTRY_OF_NAMESPACE; kind++) {
         for (size_t i = 0; i < 2; i++) {
@@ -207,7 +208,7 @@ static int read_object_type_and_name(struct vxc_entry_line *entry, const char **
 }
 
 /* Reads all members except `type`, which has already been read. */
-static int read_members(struct vxc_entry_line *entry, const char *type)
+[[nodiscard]] static int read_members(struct vxc_entry_line *entry, const char *type)
 {
     const enum vxc_entry_kind kind = entry->kind;
     const char *const *members = schemas[kind].members;
@@ -274,16 +275,17 @@ void vxc_entry_line_free(struct vxc_entry_line *entry)
     *entry = (struct vxc_entry_line){0};
 }
 
-static int put_member(struct vxc_buffer *out, bool is_first, const char *name,
-                      struct vxc_slice bytes)
+[[nodiscard]] static int put_member(struct vxc_buffer *out, bool is_first, const char *name,
+                                    struct vxc_slice bytes)
 {
     const int rv = vxc_buffer_put_u8(out, is_first ? '{' : ',');
 
     return rv != VXC_OK ? rv : vxc_text_json_member(out, name, bytes);
 }
 
-static int put_key_or_value(struct vxc_buffer *out, const struct vxc_entry_to_write *e,
-                            bool is_first, const char *name, struct vxc_slice bytes)
+[[nodiscard]] static int put_key_or_value(struct vxc_buffer *out,
+                                          const struct vxc_entry_to_write *e, bool is_first,
+                                          const char *name, struct vxc_slice bytes)
 {
     if (e->put_decoded == NULL || e->kind == VXC_ENTRY_OF_COUNTERS) {
         return put_member(out, is_first, name, bytes);

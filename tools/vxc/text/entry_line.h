@@ -56,8 +56,8 @@ struct vxc_entry_line {
 
 /* Parses a line. Returns VXC_OK, or VXC_EINVAL with entry->error_text. Free the entry in any
  * case. */
-int vxc_entry_line_read(enum vxc_entry_kind kind, struct vxc_slice line,
-                        struct vxc_entry_line *entry);
+[[nodiscard]] int vxc_entry_line_read(enum vxc_entry_kind kind, struct vxc_slice line,
+                                      struct vxc_entry_line *entry);
 void vxc_entry_line_free(struct vxc_entry_line *entry);
 
 /* Whether the start of a line already exceeds VXC_ENTRY_LINE_PUNCTUATION_MAX. */
@@ -76,8 +76,9 @@ struct vxc_entry_to_write {
 };
 
 /* Both functions append one line, with its newline. They return 0 or VXC_ENOMEM. */
-int vxc_entry_line_write(struct vxc_buffer *out, const struct vxc_entry_to_write *entry);
-int vxc_entry_line_write_object(struct vxc_buffer *out, enum vxc_entry_kind kind,
-                                struct vxc_slice name);
+[[nodiscard]] int vxc_entry_line_write(struct vxc_buffer *out,
+                                       const struct vxc_entry_to_write *entry);
+[[nodiscard]] int vxc_entry_line_write_object(struct vxc_buffer *out, enum vxc_entry_kind kind,
+                                              struct vxc_slice name);
 
 #endif

@@ -172,7 +172,7 @@ bool vxc_input_remedy_for_format(struct vxc_slice text, enum vxc_encoding encodi
 
 /* ---- the command ---- */
 
-static int put_text(struct vxc_buffer *out, const char *text)
+[[nodiscard]] static int put_text(struct vxc_buffer *out, const char *text)
 {
     return vxc_buffer_append(out, text, strlen(text));
 }

@@ -22,7 +22,7 @@ void vxc_lines_free(struct vxc_lines *lines)
 }
 
 /* Moves the complete characters from `raw` to `buffer`, as UTF-8. */
-static int convert_raw_input(struct vxc_lines *lines)
+[[nodiscard]] static int convert_raw_input(struct vxc_lines *lines)
 {
     struct vxc_buffer *raw = &lines->raw;
     size_t consumed = 0;

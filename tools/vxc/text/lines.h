@@ -27,7 +27,7 @@ void vxc_lines_free(struct vxc_lines *lines);
 
 /* Performs one read(), which blocks if no input is available. Errors: VXC_EIO with errno,
  * VXC_ETOOBIG, VXC_ENOMEM, VXC_EINVAL (invalid UTF-16). */
-int vxc_lines_read(struct vxc_lines *lines);
+[[nodiscard]] int vxc_lines_read(struct vxc_lines *lines);
 
 /* Gets the next complete, non-blank line, without its newline. It is valid until the next read. */
 bool vxc_lines_next(struct vxc_lines *lines, struct vxc_slice *line);

@@ -50,7 +50,7 @@ struct vxc_out {
 };
 
 /* Accepts "table", "json", "jsonl" or "raw"; otherwise returns VXC_EINVAL. */
-int vxc_out_mode_parse(const char *text, enum vxc_out_mode *mode);
+[[nodiscard]] int vxc_out_mode_parse(const char *text, enum vxc_out_mode *mode);
 
 /* AUTO becomes a table on a terminal, raw elsewhere. */
 void vxc_out_init(struct vxc_out *out, FILE *file, enum vxc_out_mode mode, bool color);
@@ -91,6 +91,6 @@ void vxc_out_plain(struct vxc_out *out, struct vxc_slice bytes);
 void vxc_out_flush_stdout(void);
 
 /* Flushes all output. Returns 0, or the errno of the first failed write. */
-int vxc_out_finish(struct vxc_out *out);
+[[nodiscard]] int vxc_out_finish(struct vxc_out *out);
 
 #endif

@@ -34,7 +34,7 @@ struct vxc_progress_bar {
 
 /* Makes SIGINT, SIGTERM and SIGHUP cancel the work. Returns 0, or an exit status after a message.
  */
-int vxc_progress_begin(struct vxc_cli *cli, struct vxc_progress_bar *bar);
+[[nodiscard]] int vxc_progress_begin(struct vxc_cli *cli, struct vxc_progress_bar *bar);
 /* Whether SIGINT, SIGTERM or SIGHUP has arrived. */
 bool vxc_progress_is_canceled(struct vxc_progress_bar *bar);
 /* Erases the bar. The signals stay blocked. */

@@ -29,8 +29,8 @@ bool vxc_text_is_printable(struct vxc_slice bytes)
 
 /* ---- escaping and width ---- */
 
-static int put_escaped(struct vxc_buffer *out, const uint8_t *p, size_t size, uint32_t point,
-                       enum vxc_text_escapes escapes)
+[[nodiscard]] static int put_escaped(struct vxc_buffer *out, const uint8_t *p, size_t size,
+                                     uint32_t point, enum vxc_text_escapes escapes)
 {
     char text[8];
     int rv = VXC_OK;
@@ -60,8 +60,8 @@ static bool needs_no_escaping(struct vxc_slice bytes, size_t at, uint32_t point,
     return !vxc_unicode_is_control(point);
 }
 
-static int escape_text(struct vxc_buffer *out, struct vxc_slice bytes, bool is_multiline,
-                       enum vxc_text_escapes escapes)
+[[nodiscard]] static int escape_text(struct vxc_buffer *out, struct vxc_slice bytes,
+                                     bool is_multiline, enum vxc_text_escapes escapes)
 {
     size_t plain = 0; /* start of the current run of unescaped characters */
     int rv = VXC_OK;

@@ -14,19 +14,19 @@
 bool vxc_text_is_printable(struct vxc_slice bytes);
 
 /* JSON as vxc prints it (base/text/json_string.h). */
-static inline int vxc_text_json_string(struct vxc_buffer *out, struct vxc_slice bytes)
+[[nodiscard]] static inline int vxc_text_json_string(struct vxc_buffer *out, struct vxc_slice bytes)
 {
     return vxc_json_append_string(out, bytes, VXC_JSON_ESCAPES_SHORT);
 }
 
-static inline int vxc_text_json_member(struct vxc_buffer *out, const char *name,
-                                       struct vxc_slice bytes)
+[[nodiscard]] static inline int vxc_text_json_member(struct vxc_buffer *out, const char *name,
+                                                     struct vxc_slice bytes)
 {
     return vxc_json_append_member(out, name, bytes, VXC_JSON_ESCAPES_SHORT);
 }
 
 /* Appends the bytes, escaping unprintable ones as \NN like mdb_dump -p. For tables and messages. */
-int vxc_text_escape(struct vxc_buffer *out, struct vxc_slice bytes);
+[[nodiscard]] int vxc_text_escape(struct vxc_buffer *out, struct vxc_slice bytes);
 
 enum vxc_text_escapes {
     /* \NN; backslashes are kept, for text that is already escaped */
@@ -36,8 +36,8 @@ enum vxc_text_escapes {
 };
 
 /* Appends multi-line text, escaping all control characters except tabs and line endings. */
-int vxc_text_escape_lines(struct vxc_buffer *out, struct vxc_slice bytes,
-                          enum vxc_text_escapes escapes);
+[[nodiscard]] int vxc_text_escape_lines(struct vxc_buffer *out, struct vxc_slice bytes,
+                                        enum vxc_text_escapes escapes);
 
 /* Returns the number of trailing bytes that may start an incomplete character or CRLF. */
 size_t vxc_text_incomplete_suffix_size(struct vxc_slice bytes);
@@ -47,20 +47,20 @@ size_t vxc_text_width(struct vxc_slice text);
 struct vxc_slice vxc_text_fit(struct vxc_slice text, size_t columns);
 
 /* Parses "500ms", "1h30m" or "1d" into milliseconds (base/text/duration.h). */
-static inline int vxc_text_duration(const char *text, uint64_t *ms)
+[[nodiscard]] static inline int vxc_text_duration(const char *text, uint64_t *ms)
 {
     return vxc_duration_read(text, ms);
 }
 /* Parses RFC 3339, such as 2030-01-31T02:40:00.250Z or 2030-01-31 03:40:00+01:00; else
  * VXC_EINVAL. */
-int vxc_text_timestamp(const char *text, int64_t *unix_ms);
+[[nodiscard]] int vxc_text_timestamp(const char *text, int64_t *unix_ms);
 enum { VXC_TEXT_TIMESTAMP_SIZE = 40 };
 void vxc_text_format_timestamp(int64_t unix_ms, char text[VXC_TEXT_TIMESTAMP_SIZE]);
 /* Parse a decimal number, with no surrounding text. */
-int vxc_text_u64(const char *text, uint64_t *number);
-int vxc_text_i64(const char *text, int64_t *number);
+[[nodiscard]] int vxc_text_u64(const char *text, uint64_t *number);
+[[nodiscard]] int vxc_text_i64(const char *text, int64_t *number);
 /* Decodes exactly `size` bytes of lowercase hex. */
-int vxc_text_hex_decode(const char *text, uint8_t *out, size_t size);
+[[nodiscard]] int vxc_text_hex_decode(const char *text, uint8_t *out, size_t size);
 
 /* Returns the entry of `words` that `word` is most likely a typo of, or NULL. */
 const char *vxc_text_suggest_spelling(const char *word, const char *const *words, size_t count);

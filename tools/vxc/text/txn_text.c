@@ -25,8 +25,9 @@ struct field_names {
 
 /* Reports an error at the line of `member`, or of the whole element if that is NULL. `suggestion`
  * may be NULL. */
-static int fail_with_suggestion(struct vxc_txn *t, struct element_ref at, const char *member,
-                                const char *what, const char *name, const char *suggestion)
+[[nodiscard]] static int fail_with_suggestion(struct vxc_txn *t, struct element_ref at,
+                                              const char *member, const char *what,
+                                              const char *name, const char *suggestion)
 {
     const size_t line = vxc_json_line_of(t->text, at.list, at.index, member);
     struct vxc_buffer shown = {0};
@@ -43,8 +44,8 @@ static int fail_with_suggestion(struct vxc_txn *t, struct element_ref at, const 
     return status;
 }
 
-static int fail_at(struct vxc_txn *t, struct element_ref at, const char *member, const char *what,
-                   const char *name)
+[[nodiscard]] static int fail_at(struct vxc_txn *t, struct element_ref at, const char *member,
+                                 const char *what, const char *name)
 {
     return fail_with_suggestion(t, at, member, what, name, NULL);
 }
@@ -58,8 +59,9 @@ static void allow_field(struct field_names *field_names, const char *name)
 }
 
 /* Rejects unknown members, which would otherwise be silently ignored. */
-static int reject_unknown_fields(struct vxc_txn *t, struct element_ref at, const json_t *object,
-                                 const struct field_names *field_names)
+[[nodiscard]] static int reject_unknown_fields(struct vxc_txn *t, struct element_ref at,
+                                               const json_t *object,
+                                               const struct field_names *field_names)
 {
     const char *name;
     json_t *member;
@@ -80,8 +82,8 @@ static int reject_unknown_fields(struct vxc_txn *t, struct element_ref at, const
 }
 
 /* Reads the member `name`, or its base64 form. If neither exists, bytes->data is NULL. */
-static int get_bytes(struct vxc_txn *t, struct element_ref at, const json_t *object,
-                     const char *name, struct vxc_bytes *bytes)
+[[nodiscard]] static int get_bytes(struct vxc_txn *t, struct element_ref at, const json_t *object,
+                                   const char *name, struct vxc_bytes *bytes)
 {
     char name64[32];
     const json_t *text = json_object_get(object, name);
@@ -110,15 +112,16 @@ static int get_bytes(struct vxc_txn *t, struct element_ref at, const json_t *obj
     return 0;
 }
 
-static int require_bytes(struct vxc_txn *t, struct element_ref at, const json_t *object,
-                         const char *name, struct vxc_bytes *bytes)
+[[nodiscard]] static int require_bytes(struct vxc_txn *t, struct element_ref at,
+                                       const json_t *object, const char *name,
+                                       struct vxc_bytes *bytes)
 {
     const int rv = get_bytes(t, at, object, name, bytes);
     return rv == 0 && bytes->data == NULL ? fail_at(t, at, NULL, "missing field", name) : rv;
 }
 
-static int require_number(struct vxc_txn *t, struct element_ref at, const json_t *object,
-                          const char *name, int64_t *number)
+[[nodiscard]] static int require_number(struct vxc_txn *t, struct element_ref at,
+                                        const json_t *object, const char *name, int64_t *number)
 {
     const json_t *member = json_object_get(object, name);
 
@@ -161,8 +164,9 @@ static bool has_field(const json_t *object, const char *name)
     return json_object_get(object, name) != NULL || json_object_get(object, name64) != NULL;
 }
 
-static int read_relation(struct vxc_txn *t, struct element_ref at, const json_t *object,
-                         const struct relation *relation, struct vxc_condition_on *c)
+[[nodiscard]] static int read_relation(struct vxc_txn *t, struct element_ref at,
+                                       const json_t *object, const struct relation *relation,
+                                       struct vxc_condition_on *c)
 {
     c->condition = relation->condition;
     if (c->condition == VXC_IF_EXISTS || c->condition == VXC_IF_ABSENT) {
@@ -175,7 +179,7 @@ static int read_relation(struct vxc_txn *t, struct element_ref at, const json_t 
                : require_bytes(t, at, object, relation->name, &c->expected);
 }
 
-static int add_condition(struct vxc_txn *t, const struct vxc_condition_on *condition)
+[[nodiscard]] static int add_condition(struct vxc_txn *t, const struct vxc_condition_on *condition)
 {
     if (t->compares_count == VXC_TRANSACTION_OPS_MAX) {
         return vxc_cli_fail(t->cli, VXC_EXIT_USAGE, "too many conditions: the limit is %u",
@@ -186,8 +190,9 @@ static int add_condition(struct vxc_txn *t, const struct vxc_condition_on *condi
 }
 
 /* Adds one condition for each relation in the object; all must hold. */
-static int read_relations(struct vxc_txn *t, struct element_ref at, const json_t *object,
-                          const struct vxc_condition_on *subject)
+[[nodiscard]] static int read_relations(struct vxc_txn *t, struct element_ref at,
+                                        const json_t *object,
+                                        const struct vxc_condition_on *subject)
 {
     const size_t before = t->compares_count;
 
@@ -216,7 +221,8 @@ static int read_relations(struct vxc_txn *t, struct element_ref at, const json_t
                    subject->target == VXC_CALL_COUNTER_GET ? "greater" : "absent");
 }
 
-static int read_lock_condition(struct vxc_txn *t, struct element_ref at, const json_t *object)
+[[nodiscard]] static int read_lock_condition(struct vxc_txn *t, struct element_ref at,
+                                             const json_t *object)
 {
     static const struct field_names field_names = {{"lock", "lock64", "token"}, 3};
     struct vxc_condition_on held = {.target = VXC_CALL_LOCK_GET, .condition = VXC_IF_EQUAL};
@@ -330,8 +336,8 @@ static void get_member_names(char field, const struct vxc_command_family *family
     }
 }
 
-static int read_field(struct vxc_txn *t, struct element_ref at, const json_t *object, char field,
-                      const char *name, struct vxc_request *call)
+[[nodiscard]] static int read_field(struct vxc_txn *t, struct element_ref at, const json_t *object,
+                                    char field, const char *name, struct vxc_request *call)
 {
     switch (field) {
     case 'n':
@@ -349,8 +355,8 @@ static int read_field(struct vxc_txn *t, struct element_ref at, const json_t *ob
     }
 }
 
-static int read_ttl(struct vxc_txn *t, struct element_ref at, const json_t *object,
-                    struct vxc_request *call)
+[[nodiscard]] static int read_ttl(struct vxc_txn *t, struct element_ref at, const json_t *object,
+                                  struct vxc_request *call)
 {
     const json_t *ttl = json_object_get(object, "ttl_ms");
     const json_t *keep = json_object_get(object, "keep_ttl");
@@ -371,8 +377,8 @@ static int read_ttl(struct vxc_txn *t, struct element_ref at, const json_t *obje
     return 0;
 }
 
-static int read_operation(struct vxc_txn *t, struct element_ref at, const json_t *object,
-                          struct vxc_request *call)
+[[nodiscard]] static int read_operation(struct vxc_txn *t, struct element_ref at,
+                                        const json_t *object, struct vxc_request *call)
 {
     const json_t *op = json_object_get(object, "op");
     const struct vxc_command_family *family;
@@ -418,8 +424,9 @@ static int read_operation(struct vxc_txn *t, struct element_ref at, const json_t
 
 /* ---- the transaction ---- */
 
-static int read_list(struct vxc_txn *t, const char *name,
-                     int (*read)(struct vxc_txn *t, struct element_ref at, const json_t *object))
+[[nodiscard]] static int read_list(struct vxc_txn *t, const char *name,
+                                   int (*read)(struct vxc_txn *t, struct element_ref at,
+                                               const json_t *object))
 {
     const json_t *list = json_object_get(t->root, name);
     size_t index;
@@ -457,7 +464,7 @@ static int read_else(struct vxc_txn *t, struct element_ref at, const json_t *obj
     return read_operation(t, at, object, &t->calls[1][at.index]);
 }
 
-static int read_all(struct vxc_txn *t)
+[[nodiscard]] static int read_all(struct vxc_txn *t)
 {
     static const char *const lists[] = {"if", "then", "else"};
     const char *name;
@@ -498,8 +505,8 @@ static size_t count_members(const json_t *value)
     return count;
 }
 
-static int fail_invalid_json(struct vxc_txn *t, const json_error_t *error, struct vxc_slice file,
-                             const char *path)
+[[nodiscard]] static int fail_invalid_json(struct vxc_txn *t, const json_error_t *error,
+                                           struct vxc_slice file, const char *path)
 {
     struct vxc_buffer shown = {0};
     struct vxc_input_remedy remedy;

@@ -27,7 +27,7 @@ struct vxc_txn {
 
 /* Reads the file at `path`, or standard input ("-"). Returns 0, or an exit status after printing
  * the error. Free `txn` in any case. */
-int vxc_txn_load(struct vxc_txn *txn, struct vxc_cli *cli, const char *path);
+[[nodiscard]] int vxc_txn_load(struct vxc_txn *txn, struct vxc_cli *cli, const char *path);
 void vxc_txn_free(struct vxc_txn *txn);
 
 #endif

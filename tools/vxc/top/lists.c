@@ -70,8 +70,9 @@ static int descending(uint64_t a, uint64_t b)
     return (a < b) - (a > b);
 }
 
-static int compare_sessions(const struct vxc_top_session *a, const struct vxc_top_session *b,
-                            enum vxc_top_session_order order)
+[[nodiscard]] static int compare_sessions(const struct vxc_top_session *a,
+                                          const struct vxc_top_session *b,
+                                          enum vxc_top_session_order order)
 {
     int rv = 0;
 
@@ -242,7 +243,8 @@ static void on_notice(void *data, const struct vxc_notice *notice)
         notice->type == VXC_NOTICE_CONNECTED ? 2 : 0;
 }
 
-static int create_client(struct vxc_top_lists *l, struct vxc_bytes name, struct vxc_client **client)
+[[nodiscard]] static int create_client(struct vxc_top_lists *l, struct vxc_bytes name,
+                                       struct vxc_client **client)
 {
     struct vxc_client_options options = vxc_client_options();
 

@@ -9,7 +9,7 @@
 /* Whether stdout is a terminal, and not a dumb one. */
 bool vxc_top_screen_is_supported(void);
 /* Enters full-screen mode. Returns 0 or an errno. */
-int vxc_top_screen_open(void);
+[[nodiscard]] int vxc_top_screen_open(void);
 void vxc_top_screen_close(void);
 void vxc_top_screen_size(size_t *columns, size_t *lines);
 void vxc_top_screen_show(struct vxc_slice text);

@@ -111,7 +111,7 @@ static void refresh_and_wait(struct top *t)
 
 /* ---- output ---- */
 
-static int show_view(struct top *t)
+[[nodiscard]] static int show_view(struct top *t)
 {
     const enum vxc_out_mode mode = t->cli->out.mode;
     const struct vxc_top_view view = view_of(t);
@@ -168,7 +168,7 @@ static bool handle_keys(struct top *t)
 }
 
 /* Runs until q or a signal, and returns the exit status. */
-static int run_live(struct top *t)
+[[nodiscard]] static int run_live(struct top *t)
 {
     bool drawn = false, signal, key;
 
@@ -200,7 +200,7 @@ static int run_live(struct top *t)
     }
 }
 
-static int run_full_screen(struct top *t)
+[[nodiscard]] static int run_full_screen(struct top *t)
 {
     const int error = vxc_top_screen_open();
     int rv;
@@ -218,7 +218,7 @@ static int run_full_screen(struct top *t)
 
 /* ---- the command ---- */
 
-static int read_options(struct top *t)
+[[nodiscard]] static int read_options(struct top *t)
 {
     struct vxc_cli *cli = t->cli;
     const bool once = vxc_cli_has(cli, VXC_OPTION_ONCE);
@@ -233,7 +233,8 @@ static int read_options(struct top *t)
 
 /* Reports the error with the row's client in place of the command's, because the remedy depends on
  * it. */
-static int fail_unreachable(const struct vxc_cli *cli, const struct vxc_status_poll_row *row)
+[[nodiscard]] static int fail_unreachable(const struct vxc_cli *cli,
+                                          const struct vxc_status_poll_row *row)
 {
     struct vxc_cli failed = *cli;
 
@@ -242,7 +243,7 @@ static int fail_unreachable(const struct vxc_cli *cli, const struct vxc_status_p
                              row->err.text);
 }
 
-static int connect_to_members(struct top *t)
+[[nodiscard]] static int connect_to_members(struct top *t)
 {
     int rv = vxc_cli_ensure_client(t->cli); /* only to find the endpoints */
 
@@ -266,7 +267,7 @@ static int connect_to_members(struct top *t)
     return 0;
 }
 
-static int show_once(struct top *t)
+[[nodiscard]] static int show_once(struct top *t)
 {
     bool signal, key;
     int rv;

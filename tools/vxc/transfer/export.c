@@ -20,7 +20,7 @@ struct exporter {
     struct vxc_buffer line;
 };
 
-static int print_line(struct exporter *e, int code)
+[[nodiscard]] static int print_line(struct exporter *e, int code)
 {
     if (code != VXC_OK) {
         return vxc_cli_fail_code(e->cli, code, "");
@@ -62,7 +62,7 @@ static int on_object(void *data, const struct vxc_source_row *row)
     return rv != 0 ? rv : vxc_source_scan(&e->source, e->kind, e->name, e, on_entry);
 }
 
-static int export_namespace(struct exporter *e)
+[[nodiscard]] static int export_namespace(struct exporter *e)
 {
     int rv = 0;
 
@@ -77,7 +77,7 @@ static int export_namespace(struct exporter *e)
     return rv;
 }
 
-static int export_object(struct exporter *e)
+[[nodiscard]] static int export_object(struct exporter *e)
 {
     const int rv = vxc_source_require_object(&e->source, e->kind, e->name);
 
@@ -85,7 +85,7 @@ static int export_object(struct exporter *e)
 }
 
 /* Selects the namespace named by the argument, without creating it. */
-static int enter_namespace(struct vxc_cli *cli)
+[[nodiscard]] static int enter_namespace(struct vxc_cli *cli)
 {
     bool namespace_missing = false;
     int rv = vxc_namespace_set_from_argument(cli);

@@ -43,7 +43,8 @@ struct paged_read {
 
 /* ---- opening ---- */
 
-static int fail_missing(const struct vxc_source *s, const char *what, struct vxc_slice name)
+[[nodiscard]] static int fail_missing(const struct vxc_source *s, const char *what,
+                                      struct vxc_slice name)
 {
     struct vxc_buffer shown = {0};
     int status;
@@ -59,7 +60,8 @@ static int fail_missing(const struct vxc_source *s, const char *what, struct vxc
     return status;
 }
 
-static int query(struct vxc_source *s, struct vxc_command *command, struct vxc_result *result)
+[[nodiscard]] static int query(struct vxc_source *s, struct vxc_command *command,
+                               struct vxc_result *result)
 {
     struct vxc_error err = {0};
 
@@ -71,7 +73,7 @@ static int query(struct vxc_source *s, struct vxc_command *command, struct vxc_r
     return result->code != VXC_OK ? vxc_cli_fail_code(s->cli, result->code, result->text) : 0;
 }
 
-static int open_snapshot(struct vxc_source *s)
+[[nodiscard]] static int open_snapshot(struct vxc_source *s)
 {
     const char *namespace_name = s->cli->value[VXC_OPTION_NAMESPACE];
     struct vxc_command find = {
@@ -149,7 +151,8 @@ bool vxc_source_next_prefix(const struct vxc_cli *cli, bool for_keys, unsigned *
 
 /* Passes a row to the callback. Its expiry time becomes a remaining TTL, because the importing
  * cluster has a different clock. */
-static int emit_row(const struct paged_read *w, struct vxc_slice first, struct vxc_slice second)
+[[nodiscard]] static int emit_row(const struct paged_read *w, struct vxc_slice first,
+                                  struct vxc_slice second)
 {
     const struct vxc_source *s = w->source;
     struct vxc_source_row row = {.key = first, .value = second};
@@ -173,7 +176,7 @@ static int emit_row(const struct paged_read *w, struct vxc_slice first, struct v
     return w->on_row(w->data, &row);
 }
 
-static int save_cursor(struct paged_read *w, const void *data, size_t size)
+[[nodiscard]] static int save_cursor(struct paged_read *w, const void *data, size_t size)
 {
     vxc_buffer_clear(&w->cursor);
     return data != NULL && vxc_buffer_append(&w->cursor, data, size) != VXC_OK
@@ -183,7 +186,7 @@ static int save_cursor(struct paged_read *w, const void *data, size_t size)
 
 /* ---- pages of a snapshot ---- */
 
-static int read_snapshot_page(struct paged_read *w)
+[[nodiscard]] static int read_snapshot_page(struct paged_read *w)
 {
     static const int64_t what[] = {[VXC_ENTRY_OF_MAP] = VXC_SCAN_TIMED_ENTRIES,
                                    [VXC_ENTRY_OF_SET] = VXC_SCAN_KEYS,
@@ -218,7 +221,7 @@ static int read_snapshot_page(struct paged_read *w)
 
 /* ---- pages of the cluster ---- */
 
-static int read_cluster_time(struct vxc_source *s)
+[[nodiscard]] static int read_cluster_time(struct vxc_source *s)
 {
     const struct vxc_request request = vxc_request(VXC_CALL_STATUS);
     struct vxc_reply reply;
@@ -234,7 +237,7 @@ static int read_cluster_time(struct vxc_source *s)
     return rv;
 }
 
-static int read_cluster_page(struct paged_read *w)
+[[nodiscard]] static int read_cluster_page(struct paged_read *w)
 {
     struct vxc_source *s = w->source;
     struct vxc_request request =
@@ -267,7 +270,7 @@ static int read_cluster_page(struct paged_read *w)
 
 /* ---- all pages ---- */
 
-static int read_all_pages(struct paged_read *w)
+[[nodiscard]] static int read_all_pages(struct paged_read *w)
 {
     unsigned position = 0;
     int rv = 0;

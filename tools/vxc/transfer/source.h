@@ -40,17 +40,17 @@ bool vxc_source_next_prefix(const struct vxc_cli *cli, bool for_keys, unsigned *
 /* These return 0, or an exit status after a message. */
 
 /* Opens the command's namespace. Close the source even after a failure. */
-int vxc_source_open(struct vxc_cli *cli, struct vxc_source *source);
+[[nodiscard]] int vxc_source_open(struct vxc_cli *cli, struct vxc_source *source);
 void vxc_source_close(struct vxc_source *source);
 /* Fails with exit status 1 if a snapshot lacks the map, set or multimap. */
-int vxc_source_require_object(struct vxc_source *source, enum vxc_entry_kind kind,
-                              struct vxc_slice name);
+[[nodiscard]] int vxc_source_require_object(struct vxc_source *source, enum vxc_entry_kind kind,
+                                            struct vxc_slice name);
 /* Lists the namespace's maps, sets, multimaps or counters. The callback may use the source. This
  * function and the next honor --prefix. */
-int vxc_source_list(struct vxc_source *source, enum vxc_entry_kind kind, void *data,
-                    vxc_source_row_cb on_row);
+[[nodiscard]] int vxc_source_list(struct vxc_source *source, enum vxc_entry_kind kind, void *data,
+                                  vxc_source_row_cb on_row);
 /* Scans the unexpired entries of a map, set or multimap. */
-int vxc_source_scan(struct vxc_source *source, enum vxc_entry_kind kind, struct vxc_slice name,
-                    void *data, vxc_source_row_cb on_row);
+[[nodiscard]] int vxc_source_scan(struct vxc_source *source, enum vxc_entry_kind kind,
+                                  struct vxc_slice name, void *data, vxc_source_row_cb on_row);
 
 #endif

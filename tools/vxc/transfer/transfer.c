@@ -94,7 +94,7 @@ enum { IDENTITY_HEAD_SIZE = 4 };
 
 /* Builds the key that identifies a line's target: u32 size of the map's name plus one (0 for a
  * counter), that name, and the entry's key. */
-static int build_target_key(struct import *import, const struct vxc_entry_line *p)
+[[nodiscard]] static int build_target_key(struct import *import, const struct vxc_entry_line *p)
 {
     struct vxc_buffer *out = &import->target_key;
     int rv;
@@ -113,7 +113,7 @@ static struct vxc_bytes counter_name(const struct pending_write *entry)
 
 /* ---- acknowledgments ---- */
 
-static int make_acked_line(const struct vxc_entry_line *p, struct vxc_buffer *out)
+[[nodiscard]] static int make_acked_line(const struct vxc_entry_line *p, struct vxc_buffer *out)
 {
     const struct vxc_slice key = vxc_slice_of(p->key);
     static const char prefix[] = "base64:";
@@ -202,7 +202,7 @@ static bool is_target_in_flight(struct import *import)
 
 static void on_counter(void *data, const struct vxc_reply *reply);
 
-static int set_counter(struct pending_write *entry, int64_t expected)
+[[nodiscard]] static int set_counter(struct pending_write *entry, int64_t expected)
 {
     struct vxc_request cas = vxc_request(VXC_CALL_COUNTER_COMPARE_AND_SET);
 
@@ -255,8 +255,8 @@ static void on_counter(void *data, const struct vxc_reply *reply)
 
 /* ---- writes ---- */
 
-static int submit_write(struct import *import, const struct vxc_entry_line *p,
-                        struct pending_write *entry)
+[[nodiscard]] static int submit_write(struct import *import, const struct vxc_entry_line *p,
+                                      struct pending_write *entry)
 {
     struct vxc_request write = vxc_import_request_of(&import->input, p);
 
@@ -265,7 +265,7 @@ static int submit_write(struct import *import, const struct vxc_entry_line *p,
                              p->kind == VXC_ENTRY_OF_COUNTERS ? on_counter : on_put);
 }
 
-static int submit(struct import *import, const struct vxc_entry_line *p)
+[[nodiscard]] static int submit(struct import *import, const struct vxc_entry_line *p)
 {
     struct pending_write *entry = calloc(1, sizeof *entry + import->target_key.size);
     int rv;
@@ -400,7 +400,7 @@ static void run_import(struct import *import)
     vxc_terminal_erase_status();
 }
 
-static int open_acked_file(struct import *import)
+[[nodiscard]] static int open_acked_file(struct import *import)
 {
     const char *path = import->cli->value[VXC_OPTION_ACKED];
 
@@ -507,7 +507,8 @@ static int validate(struct import *import)
 
 /* Runs `step` with signals delivered to input.signal_fd. Outside the steps, where vxc may wait for
  * an unreachable cluster, signals have their default effect. */
-static int run_catching_signals(struct import *import, int (*step)(struct import *import))
+[[nodiscard]] static int run_catching_signals(struct import *import,
+                                              int (*step)(struct import *import))
 {
     sigset_t mask;
     int rv;
@@ -528,7 +529,7 @@ static int run_catching_signals(struct import *import, int (*step)(struct import
 }
 
 /* Samples the existing entries, whose common type is the default for untyped lines. */
-static int sample_types(struct import *import)
+[[nodiscard]] static int sample_types(struct import *import)
 {
     const struct vxc_import_input *input = &import->input;
 
@@ -541,7 +542,7 @@ static int sample_types(struct import *import)
     return import->typed.status;
 }
 
-static int import_all(struct import *import)
+[[nodiscard]] static int import_all(struct import *import)
 {
     int rv = sample_types(import);
 

@@ -15,10 +15,10 @@
 struct vxc_import_input;
 
 /* The command's arguments are the name (omitted for counters) and the file. */
-int vxc_run_import(struct vxc_cli *cli, enum vxc_entry_kind kind);
+[[nodiscard]] int vxc_run_import(struct vxc_cli *cli, enum vxc_entry_kind kind);
 
 /* The command's argument is the name (omitted for counters). */
-int vxc_run_export(struct vxc_cli *cli, enum vxc_entry_kind kind);
+[[nodiscard]] int vxc_run_export(struct vxc_cli *cli, enum vxc_entry_kind kind);
 
 /* ---- replace.c ---- */
 
@@ -35,10 +35,10 @@ bool vxc_transfer_replaces_object(const struct vxc_import_input *input, enum vxc
 
 typedef int (*vxc_replaced_cb)(void *data, enum vxc_entry_kind kind, struct vxc_slice name);
 /* Calls back for the object that the import clears, or for each one that it destroys. */
-int vxc_transfer_for_each_replaced_object(struct vxc_import_input *input, void *data,
-                                          vxc_replaced_cb on_object);
+[[nodiscard]] int vxc_transfer_for_each_replaced_object(struct vxc_import_input *input, void *data,
+                                                        vxc_replaced_cb on_object);
 /* Clears or destroys the replaced objects. Sets *has_changed if any may be gone, even after a
  * failure. */
-int vxc_transfer_remove_existing(struct vxc_import_input *input, bool *has_changed);
+[[nodiscard]] int vxc_transfer_remove_existing(struct vxc_import_input *input, bool *has_changed);
 
 #endif

@@ -149,9 +149,9 @@ static const char *collection_noun(const struct vxc_request *request)
 }
 
 /* Refuses the write or warns about it. `remedy` introduces `command`, which may be empty. */
-static int refuse_or_warn(const struct vxc_typed *t, const struct vxc_request *write,
-                          const char *location, const char *reason, const char *remedy,
-                          const struct vxc_buffer *command)
+[[nodiscard]] static int refuse_or_warn(const struct vxc_typed *t, const struct vxc_request *write,
+                                        const char *location, const char *reason,
+                                        const char *remedy, const struct vxc_buffer *command)
 {
     const struct vxc_cli *cli = t->cli;
     const bool refuses = vxc_typed_guard_is_interactive(cli) && !vxc_cli_has(cli, VXC_OPTION_YES);

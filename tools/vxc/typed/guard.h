@@ -23,15 +23,17 @@ bool vxc_typed_guard_java_cannot_read(const struct vxc_request *write,
 
 /* Call before the request of a command. It may add VXC_REQUEST_WANT_OLD. *lost_ttl_ms is the TTL
  * that the write removes, or 0. */
-int vxc_typed_guard_check_command(struct vxc_typed *typed, struct vxc_request *request,
-                                  uint64_t *lost_ttl_ms);
+[[nodiscard]] int vxc_typed_guard_check_command(struct vxc_typed *typed,
+                                                struct vxc_request *request, uint64_t *lost_ttl_ms);
 /* Call before a transaction, for each operation. `location` names it, such as "then[0]". */
-int vxc_typed_guard_check_txn_operation(struct vxc_typed *typed, const struct vxc_request *call,
-                                        const char *location, uint64_t *lost_ttl_ms);
+[[nodiscard]] int vxc_typed_guard_check_txn_operation(struct vxc_typed *typed,
+                                                      const struct vxc_request *call,
+                                                      const char *location, uint64_t *lost_ttl_ms);
 /* Call before an import writes a line for which vxc_typed_guard_java_cannot_read() gave `reason`.
  * Uses only the operation and name of `write`. Even in a script, this check precedes the write. */
-int vxc_typed_guard_check_import_line(struct vxc_typed *typed, const struct vxc_request *write,
-                                      uint64_t line, const char *reason);
+[[nodiscard]] int vxc_typed_guard_check_import_line(struct vxc_typed *typed,
+                                                    const struct vxc_request *write, uint64_t line,
+                                                    const char *reason);
 
 /* Call after `count` requests have taken effect. `old` is the value that a single write replaced;
  * otherwise its data is NULL. */

@@ -33,7 +33,8 @@ bool vxc_typed_ok_or_exit_on_oom(int rv)
 
 /* ---- the --type option ---- */
 
-static int read_type(struct vxc_cli *cli, struct vxc_slice name, bool is_allowed, char *tag)
+[[nodiscard]] static int read_type(struct vxc_cli *cli, struct vxc_slice name, bool is_allowed,
+                                   char *tag)
 {
     *tag = vxc_value_tag_of(name);
     if (*tag != 0 && !is_allowed) {

@@ -50,7 +50,8 @@ struct vxc_typed {
 
 /* Reads --type. One type applies to the value, or to the key if `has_value` is false; `has_key`
  * allows a type for the key. Returns 0, or an exit status after a message. Deinit in any case. */
-int vxc_typed_init(struct vxc_typed *typed, struct vxc_cli *cli, bool has_key, bool has_value);
+[[nodiscard]] int vxc_typed_init(struct vxc_typed *typed, struct vxc_cli *cli, bool has_key,
+                                 bool has_value);
 void vxc_typed_deinit(struct vxc_typed *typed);
 
 /* The scan operation for the collection type that `operation` works on; 0 if there is none. */
@@ -72,7 +73,8 @@ const struct vxc_collection_sample *vxc_typed_sample(struct vxc_typed *typed,
 bool vxc_typed_resolve_stored_form(struct vxc_typed *typed, struct vxc_request *request);
 /* Calls vxc_typed_resolve_stored_form() if --type is given. Returns 0, or an exit status after a
  * message. `location` is the position in a transaction, such as "then[0]", or "". */
-int vxc_typed_encode(struct vxc_typed *typed, struct vxc_request *request, const char *location);
+[[nodiscard]] int vxc_typed_encode(struct vxc_typed *typed, struct vxc_request *request,
+                                   const char *location);
 
 /* Reads a map entry's remaining TTL (0 = none). Returns false if the entry is absent or the lookup
  * fails. Prints nothing. */

@@ -11,7 +11,7 @@ static const char *const levels[] = {
 };
 
 /* Copies the namespace up to the first unescaped slash, removing the escapes. */
-static int parse_namespace(const char **text, struct vxc_buffer *out)
+[[nodiscard]] static int parse_namespace(const char **text, struct vxc_buffer *out)
 {
     int rv = 0;
 

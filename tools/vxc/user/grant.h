@@ -10,9 +10,9 @@
 #include "base/error.h"
 
 /* Appends the grant as a user_grant record. Returns VXC_EINVAL for invalid syntax. */
-int vxc_grant_parse(const char *text, struct vxc_buffer *out);
+[[nodiscard]] int vxc_grant_parse(const char *text, struct vxc_buffer *out);
 /* Appends the text form of the user_grant `item`. */
-int vxc_grant_text(struct vxc_slice item, struct vxc_buffer *out);
+[[nodiscard]] int vxc_grant_text(struct vxc_slice item, struct vxc_buffer *out);
 /* Whether the user_grant `wide` permits everything that `narrow` does. */
 bool vxc_grant_covers(struct vxc_slice wide, struct vxc_slice narrow);
 

@@ -23,7 +23,7 @@ static void ignore_namespace_option(struct vxc_cli *cli)
     cli->value[VXC_OPTION_NAMESPACE] = NULL;
 }
 
-static int parse_resource_and_name(struct vxc_cli *cli, struct vxc_request *request)
+[[nodiscard]] static int parse_resource_and_name(struct vxc_cli *cli, struct vxc_request *request)
 {
     enum vxc_resource resource = VXC_RESOURCE_NAMESPACE_BYTES;
 
@@ -43,7 +43,7 @@ static int parse_resource_and_name(struct vxc_cli *cli, struct vxc_request *requ
     return 0;
 }
 
-static int read_limit(const struct vxc_cli *cli, struct vxc_request *request)
+[[nodiscard]] static int read_limit(const struct vxc_cli *cli, struct vxc_request *request)
 {
     const bool is_size = request->id == VXC_RESOURCE_NAMESPACE_BYTES;
     const char *text = cli->argv[2];

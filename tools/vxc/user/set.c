@@ -43,14 +43,14 @@ static bool contains(const struct vxc_buffer *items, struct vxc_slice wanted)
     return false;
 }
 
-static int put_if_absent(struct vxc_buffer *items, struct vxc_slice item)
+[[nodiscard]] static int put_if_absent(struct vxc_buffer *items, struct vxc_slice item)
 {
     return contains(items, item) ? 0 : vxc_buffer_put_bytes(items, item);
 }
 
 /* Appends the items of `from` that are not in `except`. */
-static int put_difference(struct vxc_buffer *out, const struct vxc_buffer *from,
-                          const struct vxc_buffer *except)
+[[nodiscard]] static int put_difference(struct vxc_buffer *out, const struct vxc_buffer *from,
+                                        const struct vxc_buffer *except)
 {
     struct vxc_slice rest = vxc_buffer_slice(from), item;
     int rv = 0;
@@ -62,7 +62,7 @@ static int put_difference(struct vxc_buffer *out, const struct vxc_buffer *from,
 }
 
 /* Appends the items in wire format, preceded by their count. */
-static int put_list(struct vxc_buffer *out, const struct vxc_buffer *items)
+[[nodiscard]] static int put_list(struct vxc_buffer *out, const struct vxc_buffer *items)
 {
     struct vxc_slice rest = vxc_buffer_slice(items), item;
     uint32_t count = 0;
@@ -91,7 +91,7 @@ static const char *grants_text(const struct vxc_buffer *grants, struct vxc_buffe
     return rv != 0 ? "(cannot be shown)" : grants->size == 0 ? "none" : (const char *)out->data;
 }
 
-static int fail_on_error(const struct user_change *c, int code)
+[[nodiscard]] static int fail_on_error(const struct user_change *c, int code)
 {
     return code == 0 ? 0 : vxc_cli_fail_code(c->cli, code, "");
 }
@@ -116,8 +116,8 @@ static void warn_of_likely_mistake(const char *grant)
     }
 }
 
-static int read_grant(struct user_change *c, const struct vxc_given_option *option,
-                      struct vxc_buffer *to, const struct vxc_buffer *opposite)
+[[nodiscard]] static int read_grant(struct user_change *c, const struct vxc_given_option *option,
+                                    struct vxc_buffer *to, const struct vxc_buffer *opposite)
 {
     struct vxc_buffer item = {0};
     int rv = vxc_grant_parse(option->value, &item);
@@ -141,7 +141,7 @@ static int read_grant(struct user_change *c, const struct vxc_given_option *opti
     return rv;
 }
 
-static int read_certificate(struct user_change *c, const char *name)
+[[nodiscard]] static int read_certificate(struct user_change *c, const char *name)
 {
     if (!vxc_certificate_name_is_valid(vxc_slice_of_string(name))) {
         return vxc_cli_fail(c->cli, VXC_EXIT_USAGE,
@@ -152,7 +152,7 @@ static int read_certificate(struct user_change *c, const char *name)
     return fail_on_error(c, put_if_absent(&c->certificates, vxc_slice_of_string(name)));
 }
 
-static int init_token_output_file(struct user_change *c, const char *path)
+[[nodiscard]] static int init_token_output_file(struct user_change *c, const char *path)
 {
     struct vxc_error err = {0};
 
@@ -185,7 +185,7 @@ static bool adds_or_removes_grants(const struct user_change *c)
     return c->added.size > 0 || c->removed.size > 0;
 }
 
-static int read_options(struct user_change *c)
+[[nodiscard]] static int read_options(struct user_change *c)
 {
     const struct vxc_cli *cli = c->cli;
     const char *output = cli->value[VXC_OPTION_TOKEN_OUT];
@@ -224,7 +224,7 @@ static int read_options(struct user_change *c)
 /* ---- requests: these print nothing and return VXC_E* codes ---- */
 
 /* *info borrows from cli->last_reply. */
-static int find_user(struct vxc_cli *cli, struct vxc_msg_user_info *info)
+[[nodiscard]] static int find_user(struct vxc_cli *cli, struct vxc_msg_user_info *info)
 {
     struct vxc_request request = vxc_request(VXC_CALL_USER_LIST);
     struct vxc_bytes name, record;
@@ -253,7 +253,7 @@ static int find_user(struct vxc_cli *cli, struct vxc_msg_user_info *info)
     return VXC_ENOTFOUND;
 }
 
-static int read_user(struct user_change *c)
+[[nodiscard]] static int read_user(struct user_change *c)
 {
     struct vxc_msg_user_info info;
     const int rv = find_user(c->cli, &info);
@@ -268,7 +268,7 @@ static int read_user(struct user_change *c)
                : vxc_buffer_append(&c->before, info.grants.raw.data, info.grants.raw.size);
 }
 
-static int send_change(struct user_change *c)
+[[nodiscard]] static int send_change(struct user_change *c)
 {
     struct vxc_request request = vxc_request(VXC_CALL_USER_SET);
     struct vxc_buffer grants = {0}, certificates = {0};
@@ -294,7 +294,7 @@ static int send_change(struct user_change *c)
 
 /* Applies the edit to the current grants and retries on a conflict, so that it never undoes a
  * concurrent change. */
-static int send_grant_edit(struct user_change *c)
+[[nodiscard]] static int send_grant_edit(struct user_change *c)
 {
     const uint64_t deadline_ms = vxc_clock_now_ms() + c->cli->timeout_ms;
 
@@ -324,7 +324,7 @@ static int send_grant_edit(struct user_change *c)
 
 /* ---- the command ---- */
 
-static int fail_request(const struct user_change *c, int code)
+[[nodiscard]] static int fail_request(const struct user_change *c, int code)
 {
     const char *text = c->cli->last_reply.code == code ? c->cli->last_reply.message : NULL;
 
@@ -334,7 +334,7 @@ static int fail_request(const struct user_change *c, int code)
     return vxc_cli_fail_code(c->cli, code, text != NULL ? text : "");
 }
 
-static int check_grant_edit(struct user_change *c)
+[[nodiscard]] static int check_grant_edit(struct user_change *c)
 {
     struct vxc_buffer missing = {0}, texts[2] = {{0}, {0}};
     int rv = fail_on_error(c, put_difference(&missing, &c->removed, &c->before));
@@ -351,7 +351,7 @@ static int check_grant_edit(struct user_change *c)
 }
 
 /* Does everything that can fail before the token file is written. */
-static int connect_and_check(struct user_change *c)
+[[nodiscard]] static int connect_and_check(struct user_change *c)
 {
     struct vxc_cli *cli = c->cli;
     int rv = vxc_user_create_client(cli);
@@ -375,8 +375,8 @@ static int connect_and_check(struct user_change *c)
 }
 
 /* Appends the grants of `c->grants` that still cover `removed`. */
-static int put_covering_grants(const struct user_change *c, struct vxc_slice removed,
-                               struct vxc_buffer *out)
+[[nodiscard]] static int put_covering_grants(const struct user_change *c, struct vxc_slice removed,
+                                             struct vxc_buffer *out)
 {
     struct vxc_slice rest = vxc_buffer_slice(&c->grants), item;
     int rv = 0;
@@ -387,7 +387,7 @@ static int put_covering_grants(const struct user_change *c, struct vxc_slice rem
     return rv;
 }
 
-static int report_grants(const struct user_change *c)
+[[nodiscard]] static int report_grants(const struct user_change *c)
 {
     struct vxc_slice rest = vxc_buffer_slice(&c->removed), item;
     struct vxc_buffer grants = {0}, text = {0};
@@ -425,7 +425,7 @@ static void report_token(const struct user_change *c)
     }
 }
 
-static int fail_change(const struct user_change *c, int code)
+[[nodiscard]] static int fail_change(const struct user_change *c, int code)
 {
     const bool may_be_applied = code == VXC_EUNKNOWN || code == VXC_ETIMEOUT;
     const int status = fail_request(c, code);
@@ -441,7 +441,7 @@ static int fail_change(const struct user_change *c, int code)
     return status;
 }
 
-static int apply_user_change(struct user_change *c)
+[[nodiscard]] static int apply_user_change(struct user_change *c)
 {
     struct vxc_error err = {0};
     int rv;
@@ -461,7 +461,7 @@ static int apply_user_change(struct user_change *c)
     return report_grants(c);
 }
 
-static int run(struct vxc_cli *cli, uint32_t flags)
+[[nodiscard]] static int run(struct vxc_cli *cli, uint32_t flags)
 {
     struct user_change c = {.cli = cli, .flags = flags};
     int rv = read_options(&c);

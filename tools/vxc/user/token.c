@@ -51,7 +51,7 @@ enum vxc_token_content vxc_token_inspect(const char *path, const char *user)
     return content;
 }
 
-static int check_replaceable(const struct vxc_token *token, struct vxc_error *err)
+[[nodiscard]] static int check_replaceable(const struct vxc_token *token, struct vxc_error *err)
 {
     switch (vxc_token_inspect(token->path, token->user)) {
     case VXC_TOKEN_FOREIGN:
@@ -95,7 +95,7 @@ int vxc_token_init(struct vxc_token *token, const char *user, const char *path,
 /* ---- writing FILE.part ---- */
 
 /* Generates a random secret in URL-safe base64, without padding. */
-static int make_secret(struct vxc_buffer *text)
+[[nodiscard]] static int make_secret(struct vxc_buffer *text)
 {
     uint8_t secret[SECRET_SIZE];
     int rv;
@@ -116,7 +116,7 @@ static int make_secret(struct vxc_buffer *text)
 }
 
 /* Returns 0 or an errno value, as does write_and_sync_token(). */
-static int sync_directory(const struct vxc_token *token)
+[[nodiscard]] static int sync_directory(const struct vxc_token *token)
 {
     char copy[PATH_MAX];
     int fd, errnum;
@@ -142,7 +142,8 @@ static void copy_owner_and_group_access(const struct vxc_token *token, int fd)
     }
 }
 
-static int write_and_sync_token(const struct vxc_token *token, int fd, struct vxc_slice secret)
+[[nodiscard]] static int write_and_sync_token(const struct vxc_token *token, int fd,
+                                              struct vxc_slice secret)
 {
     char line[VXC_TOKEN_SIZE_MAX + 2];
     const int size = snprintf(line, sizeof line, "%s.%.*s\n", token->user, (int)secret.size,
@@ -158,8 +159,8 @@ static int write_and_sync_token(const struct vxc_token *token, int fd, struct vx
     return errnum != 0 ? errnum : sync_directory(token);
 }
 
-static int create_part_file(const struct vxc_token *token, struct vxc_slice secret,
-                            struct vxc_error *err)
+[[nodiscard]] static int create_part_file(const struct vxc_token *token, struct vxc_slice secret,
+                                          struct vxc_error *err)
 {
     const int fd = open(token->part_path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     const int errnum = fd < 0 ? errno : write_and_sync_token(token, fd, secret);

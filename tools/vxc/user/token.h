@@ -34,13 +34,13 @@ enum vxc_token_content vxc_token_inspect(const char *path, const char *user);
 
 /* Checks that `path` may receive this user's token; writes nothing. Returns VXC_EEXISTS if that
  * would overwrite other data, or VXC_EINVAL if it is not a regular file. */
-int vxc_token_init(struct vxc_token *token, const char *user, const char *path,
-                   struct vxc_error *err);
+[[nodiscard]] int vxc_token_init(struct vxc_token *token, const char *user, const char *path,
+                                 struct vxc_error *err);
 /* Generates the token and writes FILE.part. A failure leaves no new file. */
-int vxc_token_write(struct vxc_token *token, struct vxc_error *err);
+[[nodiscard]] int vxc_token_write(struct vxc_token *token, struct vxc_error *err);
 /* Renames FILE.part once the cluster has accepted the token. An error message names the token's
  * location. */
-int vxc_token_publish(const struct vxc_token *token, struct vxc_error *err);
+[[nodiscard]] int vxc_token_publish(const struct vxc_token *token, struct vxc_error *err);
 /* Removes FILE.part. Call it only if the cluster has certainly not accepted the token. */
 void vxc_token_discard(const struct vxc_token *token);
 

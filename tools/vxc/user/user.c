@@ -12,7 +12,7 @@
 /* ---- remove ---- */
 
 /* The generic client certificate may write in every namespace until it is added as a user. */
-static int report_generic_cert_access(struct vxc_cli *cli, int status)
+[[nodiscard]] static int report_generic_cert_access(struct vxc_cli *cli, int status)
 {
     if (status == VXC_EXIT_DONE) {
         vxc_cli_print_message(
@@ -39,8 +39,9 @@ static int run_remove(struct vxc_cli *cli)
 /* ---- list ---- */
 
 /* Joins the items with commas, for one column. */
-static int join(struct vxc_list list, int (*put)(struct vxc_slice item, struct vxc_buffer *out),
-                struct vxc_buffer *out)
+[[nodiscard]] static int join(struct vxc_list list,
+                              int (*put)(struct vxc_slice item, struct vxc_buffer *out),
+                              struct vxc_buffer *out)
 {
     struct vxc_slice item;
     int rv = 0;

@@ -6,8 +6,8 @@
 
 /* ---- set.c ---- */
 
-int vxc_run_user_add(struct vxc_cli *cli);
-int vxc_run_user_set(struct vxc_cli *cli);
+[[nodiscard]] int vxc_run_user_add(struct vxc_cli *cli);
+[[nodiscard]] int vxc_run_user_set(struct vxc_cli *cli);
 
 /* ---- token_option.c ---- */
 
@@ -15,6 +15,6 @@ int vxc_run_user_set(struct vxc_cli *cli);
  * of both options accordingly. */
 void vxc_user_resolve_token_options(struct vxc_cli *cli);
 /* Creates the client. Returns 0, or an exit status after a message. */
-int vxc_user_create_client(struct vxc_cli *cli);
+[[nodiscard]] int vxc_user_create_client(struct vxc_cli *cli);
 
 #endif

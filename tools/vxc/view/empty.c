@@ -55,7 +55,7 @@ static int match_row(struct vxc_view *view, struct vxc_slice name, struct vxc_sl
                : 0;
 }
 
-static int search_current_namespace(struct vxc_view *view)
+[[nodiscard]] static int search_current_namespace(struct vxc_view *view)
 {
     struct namespace_search *s = view->data;
     struct vxc_request request = vxc_request(s->subject->list);

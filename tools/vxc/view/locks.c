@@ -43,8 +43,8 @@ static bool next_waiter(struct vxc_list *waiters, struct vxc_message *m)
 }
 
 /* Reads a lock with its queue into *m, which borrows from the reply. VXC_VIEW_STOP if absent. */
-static int read_lock(struct vxc_view *view, struct vxc_slice name, struct vxc_reply *reply,
-                     struct vxc_message *m)
+[[nodiscard]] static int read_lock(struct vxc_view *view, struct vxc_slice name,
+                                   struct vxc_reply *reply, struct vxc_message *m)
 {
     struct vxc_request request = vxc_request(VXC_CALL_LOCK_GET);
 

@@ -156,7 +156,8 @@ static int add_namespace_using_kind(struct vxc_view *view, struct vxc_slice name
     return 0;
 }
 
-static int add_namespaces_from_sessions(struct vxc_view *view, struct candidate_namespaces *c)
+[[nodiscard]] static int add_namespaces_from_sessions(struct vxc_view *view,
+                                                      struct candidate_namespaces *c)
 {
     const int rv = vxc_view_load_nodes(view);
     const struct vxc_msg_session_info *sessions = (const void *)view->sessions.data;
@@ -175,7 +176,8 @@ static int add_namespaces_from_sessions(struct vxc_view *view, struct candidate_
     return rv;
 }
 
-static int find_candidate_namespaces(struct vxc_view *view, struct candidate_namespaces *c)
+[[nodiscard]] static int find_candidate_namespaces(struct vxc_view *view,
+                                                   struct candidate_namespaces *c)
 {
     void *data = view->data;
     int rv;
@@ -194,8 +196,8 @@ static int find_candidate_namespaces(struct vxc_view *view, struct candidate_nam
     return rv;
 }
 
-static int visit_other_namespace(struct vxc_view *view, struct vxc_slice name,
-                                 vxc_view_visit_cb visit)
+[[nodiscard]] static int visit_other_namespace(struct vxc_view *view, struct vxc_slice name,
+                                               vxc_view_visit_cb visit)
 {
     struct vxc_client_options options = vxc_client_options();
     struct vxc_client *own = view->client;

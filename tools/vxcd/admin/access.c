@@ -39,7 +39,8 @@ static enum access_status refuse(const struct access_policy *a,
 
 /* Returns 0 if the node's event loop responds. If it does not, the caller must send it no request,
  * because those would pile up. */
-static int probe_node(const struct access_policy *a, bool *has_state, struct vxc_error *why)
+[[nodiscard]] static int probe_node(const struct access_policy *a, bool *has_state,
+                                    struct vxc_error *why)
 {
     struct vxc_buffer status = {0};
     double delay_s;

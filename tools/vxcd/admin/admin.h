@@ -25,8 +25,8 @@ struct admin;
 /* Listens on --admin: plaintext on loopback, otherwise TLS with the files of --tls. access.h
  * authorizes requests. Errors: VXC_EINVAL (invalid address, or TLS is missing), VXC_EADDRINUSE,
  * VXC_EADDRESS, VXC_ENOMEM. */
-int admin_start(struct vxc_node *node, const struct vxc_config *config, struct admin **admin,
-                struct vxc_error *err);
+[[nodiscard]] int admin_start(struct vxc_node *node, const struct vxc_config *config,
+                              struct admin **admin, struct vxc_error *err);
 void admin_stop(struct admin *admin); /* call before freeing the node; accepts NULL */
 
 #endif

@@ -16,7 +16,7 @@ struct https_peer {
 };
 
 /* Returns VXC_EINVAL if the directory is unusable, or VXC_ENOMEM. */
-int https_create(const char *dir, struct https **https, struct vxc_error *err);
+[[nodiscard]] int https_create(const char *dir, struct https **https, struct vxc_error *err);
 void https_free(struct https *https); /* after stopping the server; accepts NULL */
 
 /* Reloads changed certificate files, as each new connection does. Call whenever the node reloads

@@ -19,8 +19,8 @@ bool listen_is_local(const char *address)
            vxc_host_is_loopback(endpoint.host);
 }
 
-static int parse_address(const char *address, bool has_tls, struct sockaddr_storage *out,
-                         struct vxc_error *err)
+[[nodiscard]] static int parse_address(const char *address, bool has_tls,
+                                       struct sockaddr_storage *out, struct vxc_error *err)
 {
     struct sockaddr_in6 *v6 = (struct sockaddr_in6 *)out;
     struct sockaddr_in *v4 = (struct sockaddr_in *)out;

@@ -9,6 +9,7 @@ bool listen_is_local(const char *address);
 
 /* Listens on "HOST:PORT". Errors: VXC_EINVAL (invalid, or not loopback and without TLS),
  * VXC_EADDRINUSE, VXC_EADDRESS. */
-int listen_on(const char *address, bool has_tls, int backlog, int *fd, struct vxc_error *err);
+[[nodiscard]] int listen_on(const char *address, bool has_tls, int backlog, int *fd,
+                            struct vxc_error *err);
 
 #endif

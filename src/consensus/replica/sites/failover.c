@@ -235,7 +235,8 @@ static bool site_has_voted_for_unstarted_epoch(const struct vxc_replica *replica
            t->site_epoch > t->configured_epoch;
 }
 
-static int check_own_site_is_not_active(const struct vxc_replica *replica, struct vxc_error *err)
+[[nodiscard]] static int check_own_site_is_not_active(const struct vxc_replica *replica,
+                                                      struct vxc_error *err)
 {
     /* After an incomplete failover, the configuration is outdated or may never elect a primary. */
     if (vxc_replica_failover_is_incomplete(replica) ||
@@ -247,9 +248,9 @@ static int check_own_site_is_not_active(const struct vxc_replica *replica, struc
 
 /* Returns VXC_EBUSY while polling continues. Polling is extended if the active site has only just
  * fallen silent. */
-static int check_poll_allows_failover(const struct vxc_replica *replica,
-                                      const struct poll_summary *t, uint64_t now_ms,
-                                      struct vxc_error *err)
+[[nodiscard]] static int check_poll_allows_failover(const struct vxc_replica *replica,
+                                                    const struct poll_summary *t, uint64_t now_ms,
+                                                    struct vxc_error *err)
 {
     const struct vxc_replica_failover *f = &replica->failover;
     const uint64_t window = polling_duration_ms(replica);
@@ -336,9 +337,10 @@ choose_member_to_copy_from(struct vxc_replica *replica,
 
 /* Fails if a more recent log could not be copied and its member stays in the cluster, where it
  * would lose that log. A removed member keeps its log. */
-static int check_no_newer_log_is_lost(const struct vxc_replica *replica,
-                                      const struct vxc_peer_failover_poll_result *kept,
-                                      uint64_t now_ms, struct vxc_error *err)
+[[nodiscard]] static int
+check_no_newer_log_is_lost(const struct vxc_replica *replica,
+                           const struct vxc_peer_failover_poll_result *kept, uint64_t now_ms,
+                           struct vxc_error *err)
 {
     const struct vxc_replica_failover *f = &replica->failover;
 
@@ -363,8 +365,8 @@ static int check_no_newer_log_is_lost(const struct vxc_replica *replica,
 
 /* Returns VXC_EBUSY while copying; the polling phase then evaluates the members and the
  * configuration again. */
-static int copy_newer_logs(struct vxc_replica *replica, const struct poll_summary *t,
-                           uint64_t now_ms, struct vxc_error *err)
+[[nodiscard]] static int copy_newer_logs(struct vxc_replica *replica, const struct poll_summary *t,
+                                         uint64_t now_ms, struct vxc_error *err)
 {
     struct vxc_replica_failover *f = &replica->failover;
     struct vxc_failover_log_copy *adoption = &f->log_copy;

@@ -99,7 +99,7 @@ static const char *find_reason_not_to_copy(const struct vxc_replica *replica,
 }
 
 /* The stored term must never be lower than that of the log's last entry. */
-static int raise_term(struct vxc_replica *replica, uint64_t term)
+[[nodiscard]] static int raise_term(struct vxc_replica *replica, uint64_t term)
 {
     if (term <= replica->vote.term) {
         return 0;
@@ -109,8 +109,8 @@ static int raise_term(struct vxc_replica *replica, uint64_t term)
     return vxc_replica_store_vote(replica, term, 0);
 }
 
-static int store_entries(struct vxc_replica *replica, const struct vxc_engine_message *m,
-                         uint32_t first)
+[[nodiscard]] static int store_entries(struct vxc_replica *replica,
+                                       const struct vxc_engine_message *m, uint32_t first)
 {
     struct vxc_log *log = replica->options.log;
     uint64_t index = m->append.prev_index + 1 + first;

@@ -189,7 +189,8 @@ void vxc_replica_plan_failover_entries(const struct vxc_replica *replica,
     }
 }
 
-static int append(struct vxc_replica *replica, uint16_t type, const struct vxc_buffer *payload)
+[[nodiscard]] static int append(struct vxc_replica *replica, uint16_t type,
+                                const struct vxc_buffer *payload)
 {
     struct vxc_log *log = replica->options.log;
 
@@ -197,7 +198,8 @@ static int append(struct vxc_replica *replica, uint16_t type, const struct vxc_b
                           vxc_buffer_slice(payload));
 }
 
-static int append_command(struct vxc_replica *replica, const struct vxc_failover *failover)
+[[nodiscard]] static int append_command(struct vxc_replica *replica,
+                                        const struct vxc_failover *failover)
 {
     struct vxc_command command = {.op = VXC_OP_FAILOVER};
     struct vxc_buffer value = {0};
@@ -220,9 +222,9 @@ static int append_command(struct vxc_replica *replica, const struct vxc_failover
 }
 
 /* The command precedes the configuration, so whichever voter is elected has it. */
-static int append_first_entries_of_epoch(struct vxc_replica *replica,
-                                         const struct vxc_failover *failover,
-                                         const struct vxc_configuration *next)
+[[nodiscard]] static int append_first_entries_of_epoch(struct vxc_replica *replica,
+                                                       const struct vxc_failover *failover,
+                                                       const struct vxc_configuration *next)
 {
     struct vxc_buffer payload = {0};
     int rv = vxc_configuration_encode(next, &payload);

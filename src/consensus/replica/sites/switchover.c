@@ -48,8 +48,8 @@ int vxc_replica_check_site_exists(const struct vxc_replica *replica, const char 
                          names);
 }
 
-static int check_standby_is_promotable(const struct vxc_replica *replica, uint64_t id,
-                                       const char *site, struct vxc_error *err)
+[[nodiscard]] static int check_standby_is_promotable(const struct vxc_replica *replica, uint64_t id,
+                                                     const char *site, struct vxc_error *err)
 {
     const uint64_t lag_ms = vxc_replica_member_lag_ms(replica, id);
     const uint64_t match_index = vxc_engine_match_index(replica->engine, id);
@@ -84,8 +84,9 @@ static int check_standby_is_promotable(const struct vxc_replica *replica, uint64
     return 0;
 }
 
-static int add_member_to_plan(const struct vxc_replica *replica, uint64_t id, bool is_voter,
-                              const char *site, struct switchover_plan *plan, struct vxc_error *err)
+[[nodiscard]] static int add_member_to_plan(const struct vxc_replica *replica, uint64_t id,
+                                            bool is_voter, const char *site,
+                                            struct switchover_plan *plan, struct vxc_error *err)
 {
     const bool is_self = id == replica->options.node_id;
     const bool is_up = is_self || vxc_replica_member_is_confirmed_up(replica, id);
@@ -113,8 +114,8 @@ static int add_member_to_plan(const struct vxc_replica *replica, uint64_t id, bo
     return 0;
 }
 
-static int plan_steps(const struct vxc_replica *replica, const char *site,
-                      struct switchover_plan *plan, struct vxc_error *err)
+[[nodiscard]] static int plan_steps(const struct vxc_replica *replica, const char *site,
+                                    struct switchover_plan *plan, struct vxc_error *err)
 {
     struct vxc_configuration newest;
     int rv = vxc_replica_check_site_exists(replica, site, err);

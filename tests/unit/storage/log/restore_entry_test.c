@@ -55,7 +55,7 @@ static void vote(const struct place *p, const char *data, uint64_t term)
     path_of(p, data, "/vote", path);
     assert_int_equal(vxc_vote_open(path, 1, NODE, &file, &vote, NULL), 0);
     vote = (struct vxc_vote){.term = term};
-    vxc_vote_store(file, &vote);
+    assert_int_equal(vxc_vote_store(file, &vote), 0);
     vxc_vote_close(file);
 }
 

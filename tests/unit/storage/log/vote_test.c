@@ -53,8 +53,8 @@ static void vote_make(void)
     assert_int_equal(vxc_vote_open(path, 1, NODE, &file, &vote, &err), 0);
     assert_int_equal(vote.term, 0);
     assert_int_equal(vote.voted_for, 0);
-    vxc_vote_store(file, &(struct vxc_vote){5, 3});
-    vxc_vote_store(file, &(struct vxc_vote){6, 2});
+    assert_int_equal(vxc_vote_store(file, &(struct vxc_vote){5, 3}), 0);
+    assert_int_equal(vxc_vote_store(file, &(struct vxc_vote){6, 2}), 0);
     vxc_vote_close(file);
 }
 
@@ -173,7 +173,7 @@ static void a_torn_write_of_the_two_copies_leaves_the_old_or_the_new_vote(void *
     vote_make();
     old = file_load(copy_name('a'), &size);
     assert_int_equal(vxc_vote_open(path, 0, NODE, &file, &vote, &err), 0);
-    vxc_vote_store(file, &(struct vxc_vote){9, 1});
+    assert_int_equal(vxc_vote_store(file, &(struct vxc_vote){9, 1}), 0);
     vxc_vote_close(file);
     new = file_load(copy_name('a'), &size);
     for (size_t cut = 0; cut <= 2 * VOTE_SIZE; cut++) { /* bytes that reached the disk */

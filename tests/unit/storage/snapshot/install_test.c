@@ -114,7 +114,7 @@ static void make_node(struct fixture *f)
     vxc_log_close(log);
     assert_int_equal(vxc_vote_open(path_in(f, "vote"), 1, NODE, &file, &vote, &f->err), 0);
     vote = (struct vxc_vote){.term = 3, .voted_for = 2};
-    vxc_vote_store(file, &vote);
+    assert_int_equal(vxc_vote_store(file, &vote), 0);
     vxc_vote_close(file);
 }
 

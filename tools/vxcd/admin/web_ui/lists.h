@@ -9,10 +9,13 @@
 void web_ui_add_overview_lists(struct vxc_node *node, json_t *data, json_t *member);
 
 /* The held locks of all namespaces, first those with waiters. Arguments: prefix. */
-int web_ui_list_locks(struct web_ui_query *query, const struct web_ui_arguments *arguments);
+[[nodiscard]] int web_ui_list_locks(struct web_ui_query *query,
+                                    const struct web_ui_arguments *arguments);
 /* The sessions that have a node entry. Arguments: namespace (absent = all). */
-int web_ui_list_nodes(struct web_ui_query *query, const struct web_ui_arguments *arguments);
+[[nodiscard]] int web_ui_list_nodes(struct web_ui_query *query,
+                                    const struct web_ui_arguments *arguments);
 /* Addresses with their consumers. Arguments: namespace, prefix, key (only this node's). */
-int web_ui_list_addresses(struct web_ui_query *query, const struct web_ui_arguments *arguments);
+[[nodiscard]] int web_ui_list_addresses(struct web_ui_query *query,
+                                        const struct web_ui_arguments *arguments);
 
 #endif

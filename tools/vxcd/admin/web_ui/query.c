@@ -56,8 +56,8 @@ bool web_ui_argument_is(struct vxc_bytes argument, const char *text)
 
 /* A list's cursor is one letter for the request (part) in progress, followed by the node's cursor
  * for that request. */
-static int set_cursor(struct web_ui_query *q, struct vxc_buffer *cursor, unsigned part,
-                      struct vxc_bytes next)
+[[nodiscard]] static int set_cursor(struct web_ui_query *q, struct vxc_buffer *cursor,
+                                    unsigned part, struct vxc_bytes next)
 {
     vxc_buffer_clear(cursor);
     return vxc_buffer_put_u8(cursor, (uint8_t)('a' + part)) == 0 &&

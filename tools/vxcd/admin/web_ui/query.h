@@ -43,22 +43,25 @@ struct web_ui_list_definition {
 };
 
 /* Close the query even if this fails. 0 or VXC_ENOMEM. */
-int web_ui_query_open(struct web_ui_query *query, struct vxc_node *node, uint64_t timeout_ms,
-                      struct vxc_error *err);
+[[nodiscard]] int web_ui_query_open(struct web_ui_query *query, struct vxc_node *node,
+                                    uint64_t timeout_ms, struct vxc_error *err);
 void web_ui_query_close(struct web_ui_query *query);
 
 /* Sends the client's batch and waits for the reply to its request `number`. The batch's replies are
  * valid until the next request. `reply` may be NULL. */
-int web_ui_query_await(struct web_ui_query *query, int number, const struct vxc_reply **reply);
-int web_ui_query_call(struct web_ui_query *query, const struct vxc_request *request,
-                      const struct vxc_reply **reply);
+[[nodiscard]] int web_ui_query_await(struct web_ui_query *query, int number,
+                                     const struct vxc_reply **reply);
+[[nodiscard]] int web_ui_query_call(struct web_ui_query *query, const struct vxc_request *request,
+                                    const struct vxc_reply **reply);
 
 /* Selects the namespace of later requests. VXC_ENOTFOUND if it does not exist. */
-int web_ui_query_select_namespace(struct web_ui_query *query, struct vxc_bytes namespace_name);
+[[nodiscard]] int web_ui_query_select_namespace(struct web_ui_query *query,
+                                                struct vxc_bytes namespace_name);
 
 /* Appends the list to query->rows, from arguments->cursor. Sets "next" unless it is complete. */
-int web_ui_query_list(struct web_ui_query *query, const struct web_ui_list_definition *list,
-                      const struct web_ui_arguments *arguments);
+[[nodiscard]] int web_ui_query_list(struct web_ui_query *query,
+                                    const struct web_ui_list_definition *list,
+                                    const struct web_ui_arguments *arguments);
 
 bool web_ui_has_prefix(struct vxc_bytes name, struct vxc_bytes prefix);
 bool web_ui_argument_is(struct vxc_bytes argument, const char *text);

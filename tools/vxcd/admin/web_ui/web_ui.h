@@ -40,7 +40,8 @@ bool web_ui_write_overview(struct vxc_node *node, struct vxc_slice text,
 /* Appends one page of the list that arguments->what selects, as {"rows": […], "next": CURSOR}.
  * VXC_EINVAL: invalid arguments; VXC_ENOTFOUND: no such namespace or key; any other error: the node
  * could not respond. */
-int web_ui_write_requested_list(struct vxc_node *node, const struct web_ui_arguments *arguments,
-                                struct vxc_buffer *out, struct vxc_error *err);
+[[nodiscard]] int web_ui_write_requested_list(struct vxc_node *node,
+                                              const struct web_ui_arguments *arguments,
+                                              struct vxc_buffer *out, struct vxc_error *err);
 
 #endif
