@@ -336,8 +336,8 @@ bool vxc_replica_has_diverged(const struct vxc_replica *replica);
 bool vxc_replica_is_sole_voter(const struct vxc_replica *replica);
 
 bool vxc_replica_is_primary(const struct vxc_replica *replica);
-/* Whether this is a primary that has applied its no-op, bootstrapped and migrated the state, and expired what
- * was due before its term. */
+/* Whether this is a primary that has applied its no-op, bootstrapped and migrated the state, and
+ * expired what was due before its term. */
 bool vxc_replica_is_ready(const struct vxc_replica *replica);
 
 /* Whether a commit or a sync of the state is running, and is not waiting for disk space. */

@@ -1,4 +1,5 @@
-/* Registrations in state format 1. The rows must stay identical to those that earlier releases write.
+/* Registrations in state format 1. The rows must stay identical to those that earlier releases
+ * write.
  *
  * An address is one row with its whole list, in insertion order. A session owns an address (once)
  * while it has registrations there.

@@ -1,7 +1,8 @@
 /* Counts the clients that reach the primary, and those that cannot. The replica compares the two.
  *
  * A follower counts the *stranded* ones: authenticated clients whose latest hello reports that the
- * primary of the current term accepts no connection. Repeated hellos without that report cannot be distinguished from status polls.
+ * primary of the current term accepts no connection. Repeated hellos without that report cannot be
+ * distinguished from status polls.
  *
  * The primary counts the *served* ones: remote clients that have sent a request recently, or whose
  * session is pinged on time. A client stops sending when it gets no responses, so this covers both

@@ -243,7 +243,8 @@ static void change(size_t at, uint8_t byte)
     said.payload.data[at] = byte;
 }
 
-/* The hello begins with the lowest and the highest version, and the challenge with the chosen one. */
+/* The hello begins with the lowest and the highest version, and the challenge with the chosen
+ * one. */
 static void a_peer_before_protocol_8_is_refused_with_the_remedy_on_both_sides(void **state)
 {
     (void)state;
