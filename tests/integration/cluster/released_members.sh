@@ -57,12 +57,12 @@ contents() {
 upgrade_held_cluster() {
     local id remedy='code=EVERSION .*remove a --state-format below 7.*stop all members'
     old members_begin 3 --state-format 6
-    eventually all_have_format 6 || give_up 'the cluster has format 6'
+    old eventually all_have_format 6 || give_up 'the cluster has format 6'
     {
         old vxc -q map put m before v --ttl 24h && old vxc -q counter add c 42 &&
             old vxc -q user add app --grant write:shop && old vxc -q lock acquire l --lease 1h
     } >/dev/null || give_up 'the held cluster accepts writes'
-    eventually members_agree || give_up 'all members have the writes'
+    old eventually members_agree || give_up 'all members have the writes'
 
     member_stop 3
     stored >"$work/stored" || give_up 'the data of member 3 is readable'
@@ -73,7 +73,7 @@ upgrade_held_cluster() {
     member_stop 3
     equal 'it stops cleanly' 0 "$member_status"
     check 'its data is unchanged' diff "$work/stored" <(stored)
-    check 'and so is the format of the others' member_reports 1 state_format 6
+    check 'and so is the format of the others' old member_reports 1 state_format 6
 
     contents old >"$work/expected" || give_up 'the held cluster is readable'
     for id in 1 2; do member_stop "$id"; done
