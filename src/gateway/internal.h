@@ -634,8 +634,8 @@ void vxc_reply_error(struct vxc_caller *caller, uint16_t kind, uint32_t request_
 /* Encodes one address's registrations into `out` as pairs of node id and registration_info. */
 [[nodiscard]] int vxc_reply_encode_registrations(struct vxc_slice view, struct vxc_buffer *out,
                                                  struct vxc_list *pairs);
-/* Builds a members_reply. In state format 1, the join's result supplies `list`; otherwise it is
- * built, and valid until the next event delivery. */
+/* Builds a members_reply. A join's result that was cached in state format 1 supplies `list`;
+ * otherwise it is built, and valid until the next event delivery. */
 [[nodiscard]] int vxc_reply_build_members(struct vxc_gateway *g, const struct vxc_join_reply *join,
                                           struct vxc_slice list, struct vxc_message *m);
 /* Sends the reply that message.def specifies. */

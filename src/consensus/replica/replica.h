@@ -258,8 +258,7 @@ uint64_t vxc_replica_configuration_index(const struct vxc_replica *replica);
 /* Makes a standby a voter. VXC_EBUSY if it has not caught up. */
 [[nodiscard]] int vxc_replica_promote(struct vxc_replica *replica, uint64_t id,
                                       struct vxc_proposal *proposal, struct vxc_error *err);
-/* Makes a member a standby that discovery does not promote again. It may already be a standby.
- * Needs state format 5. */
+/* Makes a member a standby that discovery does not promote again. It may already be a standby. */
 [[nodiscard]] int vxc_replica_demote(struct vxc_replica *replica, uint64_t id,
                                      struct vxc_proposal *proposal, struct vxc_error *err);
 [[nodiscard]] int vxc_replica_remove(struct vxc_replica *replica, uint64_t id,

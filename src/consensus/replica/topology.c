@@ -1,6 +1,4 @@
-/* The primary keeps the intended topology in memory and stores it asynchronously. Before state
- * format 5 it cannot be stored, so the next primary derives it from the voters again.
- */
+/* The primary keeps the intended topology in memory and stores it asynchronously. */
 #include "consensus/replica/internal.h"
 
 #include "base/planted.h"

@@ -321,8 +321,6 @@ static void begin_member_remove(struct vxc_pending_request *r, uint64_t id)
         r, vxc_replica_remove(g->options.replica, id, &r->proposal, &err), &err);
 }
 
-/* Needs state format 5, which records the intended topology, or discovery would undo the
- * demotion. */
 static void begin_demote(struct vxc_pending_request *r, uint64_t id)
 {
     struct vxc_gateway *g = r->caller->gateway;
