@@ -1,7 +1,7 @@
 # The target vxc_raft: libraft, the consensus engine, as a static library. It is the system's if that has exactly
 # the required version (src/consensus/README.md); otherwise it is compiled in the build directory.
 #
-# This directory can also be built alone, which tests/cluster/old_build.py does for earlier releases.
+# This directory can also be built alone, which tests/cluster/old_build.py does for the first fixture.
 cmake_minimum_required(VERSION 4.4)
 if(CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
     project(libraft LANGUAGES C)
