@@ -39,7 +39,7 @@ packages_sanitizers='libclang-rt-CLANG-dev'
 packages_extended='curl strace less shellcheck zsh fish'
 packages_system="curl rclone procps iproute2 mount e2fsprogs btrfs-progs xfsprogs strace $packages_sanitizers
     $packages_java"
-packages_compatibility="git gcc abigail-tools iproute2 mount $packages_java"
+packages_compatibility="git gcc abigail-tools iproute2 mount xz-utils $packages_java"
 packages_installation="g++ make mandoc systemd $packages_static $packages_image"
 packages_full="$packages_extended $packages_system $packages_compatibility $packages_installation
     haproxy openssh-client dropbear-bin"
