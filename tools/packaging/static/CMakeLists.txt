@@ -31,10 +31,11 @@ vxc_static_part(stack PROGRAMS vxcd vxc WRAP backtrace_symbols_fd)
 vxc_static_part(locale PROGRAMS vxc WRAP __open_nocancel EMBED CTYPE_FILE=locale/C.utf8/LC_CTYPE)
 vxc_static_part(terminfo PROGRAMS vxc WRAP tgetent EMBED XTERM_FILE=terminfo/x/xterm DUMB_FILE=terminfo/d/dumb)
 
-# Packed relocations make the jar that holds vxcd smaller.
+# lld takes a symbol from the first archive that has it, so glibc comes first: libbsd has substitutes for its functions,
+# including those for random numbers. Packed relocations and merged strings make the jar that holds vxcd smaller.
 foreach(program vxcd vxc)
-    target_link_options(${program} PRIVATE -static-pie
-        LINKER:--gc-sections LINKER:-z,pack-relative-relocs LINKER:-Map=${program}.map)
+    target_link_options(${program} PRIVATE -static-pie -lc
+        LINKER:--gc-sections LINKER:-O2 LINKER:-z,pack-relative-relocs LINKER:-Map=${program}.map)
 endforeach()
 
 # That jar holds two architectures, and must stay small. vxcd serves no client request with this code.
