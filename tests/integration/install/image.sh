@@ -29,9 +29,9 @@ unpack() {
         skopeo inspect --config "oci:$1:image" >"$image_config" && umoci raw unpack --image "$1:image" "$image_root"
 }
 
-# scan SOURCE: the Debian packages that Syft finds, if it also recognizes the release, as its advisories require.
-scan() {
-    SYFT_CHECK_FOR_APP_UPDATE=false XDG_CACHE_HOME=$work "$work/syft/bin/syft" scan --quiet --output syft-json "$1" |
+# syft COMMAND SOURCE: the Debian packages that Syft finds, if it also recognizes the release, as its advisories require.
+syft() {
+    SYFT_CHECK_FOR_APP_UPDATE=false XDG_CACHE_HOME=$work "$work/syft/bin/syft" "$@" --quiet --output syft-json |
         jq -r 'select(.distro.id == "debian" and (.distro.versionID | test("^1[23]$"))) |
             .artifacts[] | select(.type == "deb") | "\(.name) \(.version)"' | sort
 }
@@ -72,8 +72,9 @@ for pair in $pairs; do
     equal "$architecture: the archive has the same image" "$(jq -cS '.rootfs, .config' "$image_config")" \
         "$(skopeo inspect --config "docker-archive:$archive:vertx-cluster:$image_version" | jq -cS '.rootfs, .config')"
     if [ "${1:-}" = full ]; then
-        equal "$architecture: a scanner finds the libraries in the image" "$libraries" "$(scan "docker-archive:$archive")"
-        equal "$architecture: and in the SBOM" "$libraries" "$(scan "sbom:$programs/sbom.cdx.json")"
+        equal "$architecture: a scanner finds the libraries in the image" "$libraries" \
+            "$(syft scan "docker-archive:$archive")"
+        equal "$architecture: and in the SBOM" "$libraries" "$(syft convert "$programs/sbom.cdx.json")"
     fi
     [ "$architecture" = "$(dpkg --print-architecture)" ] || foreign=$pair
 done
