@@ -65,7 +65,7 @@ for pair in $pairs; do
         "$programs/sbom.cdx.json" | sort)
     cat "$image_root"/var/lib/dpkg/status.d/* | sed '1!s/^Package:/\n&/' >"$work/dpkg/status"
     equal "$architecture: its package database has the Debian libraries" "$libraries" \
-        "$(dpkg-query --admindir "$work/dpkg" --show 2>/dev/null | tr '\t' ' ' | sort)"
+        "$(dpkg-query --admindir "$work/dpkg" --show --showformat '${Package} ${Version}\n' 2>/dev/null | sort)"
     check "$architecture: it contains no path of the checkout" \
         "$repository/tests/integration/install/build_paths" "$repository" "$image_root" "$image_config"
     archive=image/vertx-cluster-$image_version-$architecture.tar
