@@ -64,7 +64,7 @@ int vxc_object_header_decode(struct vxc_slice body, struct vxc_object_header *he
 
     (void)vxc_reader_u64(&reader); /* skip the digest field, which only the storage layer uses */
     read.kind = vxc_reader_u8(&reader);
-    read.flags = read.kind & VXC_OBJECT_FLAGS;
+    read.flags = (uint8_t)read.kind & VXC_OBJECT_FLAGS;
     read.kind -= read.flags;
     read.namespace_id = vxc_reader_u64(&reader);
     read.count = vxc_reader_u64(&reader);
