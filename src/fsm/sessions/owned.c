@@ -229,7 +229,7 @@ struct release_task {
     struct vxc_task task;
     uint64_t session;
     unsigned kinds;
-    enum vxc_owned_item_kind kind; /* the kind being released; 0 before the first */
+    uint8_t kind; /* the kind being released; 0 before the first */
     struct vxc_owned_item_cursor cursor;
     vxc_released_cb *done;
     uint64_t argument;
