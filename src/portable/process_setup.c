@@ -1,5 +1,6 @@
 /* Replaces tools/vxcd/process_setup.c: the options and limits of the portable node. */
 #include "tools/vxcd/process_setup.h"
+#include "base/limits.h"
 #include "base/log/logger.h"
 #include "base/minmax.h"
 #include "base/text/endpoint.h"
