@@ -83,6 +83,8 @@ add_compile_options($<$<C_COMPILER_ID:GNU>:-Wno-error=maybe-uninitialized>)
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
     # Packages get full debug information. Line numbers are enough for a stack trace, and compile a fifth faster.
     add_compile_options($<IF:$<BOOL:${VXC_LTO}>,-g,-g1> -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
+    # Debian 12's addr2line finds no lines for most addresses in the DWARF 5 of clang.
+    add_compile_options($<$<C_COMPILER_ID:Clang>:-fdebug-default-version=4>)
     add_link_options(-Wl,-z,relro,-z,now,-z,noexecstack)
 endif()
 # Debug packages are indexed by the build id, which only some compilers add by default.

@@ -64,6 +64,10 @@ for a in "$static"/*; do
         check "$a: the notices contain '$text'" grep -qF "$text" "$notices"
     done
 done
+for program in vxcd vxc; do
+    check "addr2line finds a line of $program" grep '^/usr/src/vertx-cluster/src/base/check[.]c:[1-9]' <(addr2line -ie \
+        "$debug/$arch/$program.debug" "$(nm "$debug/$arch/$program.debug" | awk '$3 == "vxc_check_failed" { print $1 }')")
+done
 equal 'VERSION is the version of the programs' "vxcd $(cat "$static/$arch/VERSION")" \
     "$("$static/$arch/vxcd" --version | cut -d' ' -f1,2)"
 
