@@ -220,7 +220,7 @@ static FILE *open_stderr(int pid)
     }
     file = fopen(path, "re");
     if (file != NULL && st.st_size > TAIL_SIZE && fseek(file, -TAIL_SIZE, SEEK_END) == 0) {
-        while (!feof(file) && fgetc(file) != '\n') {
+        while (!feof(file) && !ferror(file) && fgetc(file) != '\n') {
             /* skip the partial first line */
         }
     }
