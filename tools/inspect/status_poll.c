@@ -345,7 +345,8 @@ void vxc_status_poll_dispatch(struct vxc_status_poll *poller)
         const char *failure = vxc_client_message(row->client);
         const enum vxc_failure_cause cause = vxc_client_failure_cause(row->client, VXC_ECLOSED);
 
-        if ((!vxc_client_reached(row->client) || cause == VXC_FAILURE_DISCOVERING) &&
+        if ((!vxc_client_reached(row->client) || cause == VXC_FAILURE_DISCOVERING ||
+             cause == VXC_FAILURE_UNSUPPORTED) &&
             failure[0] != '\0') {
             row->cause = cause;
             fail_connection(row, VXC_ECLOSED, failure); /* do not wait for the client's retries */

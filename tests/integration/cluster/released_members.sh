@@ -54,6 +54,11 @@ contents() {
         "$1" vxc --timeout "${hang_seconds}s" lock list -o jsonl | jq -c '{name, token, session}'
 }
 
+# says_unsupported COMMAND…: whatever its exit status is.
+says_unsupported() {
+    grep 'is not supported.*remove --state-format' <<<"$("$@" 2>&1)"
+}
+
 upgrade_held_cluster() {
     local id remedy='code=EVERSION .*remove a --state-format below 7.*stop all members'
     old members_begin 3 --state-format 6
@@ -69,6 +74,9 @@ upgrade_held_cluster() {
     member_start 3
     check 'this build refuses the held members, and logs the remedy' eventually member_said "$remedy" 3
     check 'they continue without it' old vxc --timeout "${hang_seconds}s" map put m meanwhile v
+    check 'vxc status says why the others count as unreachable' eventually says_unsupported vxc status
+    check 'so does vxc check' eventually says_unsupported vxc check
+    check 'and the check of one node' eventually says_unsupported vxc -e "127.0.0.1:${member_ports[1]}" check ready
     equal 'it follows no primary' 0 "$(member_value 3 primary_id)"
     member_stop 3
     equal 'it stops cleanly' 0 "$member_status"

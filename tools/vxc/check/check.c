@@ -248,10 +248,11 @@ static json_t *report_json(const struct vxc_diagnosis *d, const struct level *le
     if (response.err.code == VXC_EDENIED) {
         return report_unknown(cli, response.err.text);
     }
-    /* A node with a certificate error or still in discovery counts as alive, because a restart
-     * would not help it. */
-    const bool is_alive =
-        response.cause == VXC_FAILURE_CERTIFICATE || response.cause == VXC_FAILURE_DISCOVERING;
+    /* A node with a certificate error, in discovery or of an unsupported release counts as alive,
+     * because a restart would not help it. */
+    const bool is_alive = response.cause == VXC_FAILURE_CERTIFICATE ||
+                          response.cause == VXC_FAILURE_DISCOVERING ||
+                          response.cause == VXC_FAILURE_UNSUPPORTED;
 
     if (!has_status && is_alive && !checks_readiness) {
         (void)snprintf(why, sizeof why, "the node is alive, but: %.360s", response.err.text);

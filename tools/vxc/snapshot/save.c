@@ -6,6 +6,7 @@
 #include "base/system/clock.h"
 #include "base/system/thread.h"
 
+#include "client/failure.h"
 #include "node/data/snapshot_download.h"
 #include "storage/snapshot/atomic_file.h"
 #include "storage/snapshot/snapshot.h"
@@ -191,7 +192,9 @@ static int write_piece(void *data, const void *bytes, size_t size, struct vxc_er
         return vxc_cli_fail(s->cli, VXC_EXIT_REFUSED, "%s", s->err.text);
     }
     rv = vxc_cli_fail_code(s->cli, s->code, s->err.text);
-    if (rv == VXC_EXIT_UNREACHABLE) {
+    if (vxc_client_failure_cause(s->cli->client, s->code) == VXC_FAILURE_UNSUPPORTED) {
+        vxc_cli_print_message(s->cli, "to save a snapshot first, use the vxc of that release");
+    } else if (rv == VXC_EXIT_UNREACHABLE) {
         vxc_cli_print_message(s->cli,
                               "if the node is stopped or its cluster has permanently lost quorum, "
                               "save from its files with --data DIR");

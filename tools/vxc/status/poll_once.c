@@ -115,6 +115,9 @@ int vxc_poll_once(struct vxc_cli *cli, const struct vxc_members *members,
          r < status_poll->rows + status_poll->count; r++) {
         if (r->err.code == VXC_EDENIED && has_response) {
             vxc_cli_print_message(cli, "%s denies access: %s", r->address, r->err.text);
+        } else if (r->cause == VXC_FAILURE_UNSUPPORTED && r->status == NULL && has_response) {
+            vxc_cli_print_message(cli, "%s is running, but counts as unreachable: %s", r->address,
+                                  r->err.text);
         }
     }
     merge_rows_of_same_node(status_poll);
