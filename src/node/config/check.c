@@ -224,7 +224,8 @@ int vxc_config_check_admin(const char *address, bool has_tls, struct vxc_error *
         return vxc_error_set(err, VXC_EINVAL,
                              "--state-format: cannot hold format %" PRIu64
                              ", because this release migrates every state to format %d or later; "
-                             "remove the option, or stay on the release that you run "
+                             "remove the option from the flags, the file or "
+                             "VERTX_CLUSTER_STATE_FORMAT, or stay on the release that you run "
                              "(docs/operators/upgrade.md)",
                              config->state_format, VXC_FORMAT_SERVED_MIN);
     }
