@@ -18,8 +18,8 @@
 #include <string.h>
 
 #define TEXT_VERSION_REMEDY                                                                        \
-    "remove a --state-format below 7; for a release before 0.5.0, save a snapshot, stop all "      \
-    "members and upgrade them together (docs/operators/upgrade.md)"
+    "upgrade the older member, and remove a --state-format below 7; but from a release before "    \
+    "0.5.0, save a snapshot and stop all members first (docs/operators/upgrade.md)"
 
 /* ---- proofs ---- */
 

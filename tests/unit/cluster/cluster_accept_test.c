@@ -142,7 +142,7 @@ static void a_hello_with_future_versions_and_extra_fields_is_parsed(void **state
         assert_int_equal(vxc_frame_finish(&c.out, at), 0);
         assert_true(caller_send(&c, c.out.data, c.out.size));
         assert_int_equal(answer(&c, VXC_KIND_PEER_CHALLENGE, &m, &p), cases[i].code);
-        assert_true(cases[i].code == 0 || strstr(p.text, "docs/operators/upgrade.md"));
+        assert_true(cases[i].code == 0 || strstr(p.text, "upgrade the older member"));
         caller_hang_up(&c);
     }
     end_world();
