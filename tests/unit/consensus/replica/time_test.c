@@ -529,6 +529,49 @@ static void put_many(struct run *r)
     wait_for(&r->c, &writes[3 * VXC_REAP_ROWS_PER_ENTRY - 1], 0);
 }
 
+static uint64_t commit_at_primary(struct run *r, struct vxc_command command)
+{
+    struct write write = {.proposal = {.data = &write}};
+
+    assert_int_equal(
+        vxc_replica_propose(r->c.worlds[primary(&r->c)].replica, &command, &write.proposal), 0);
+    wait_for(&r->c, &write, 0);
+    return write.token;
+}
+
+static uint64_t lock_waits(struct run *r)
+{
+    struct vxc_fsm_stats stats;
+
+    vxc_fsm_stats(r->c.worlds[primary(&r->c)].fsm, &stats);
+    return stats.locks_waiting;
+}
+
+/* More waits than one log entry times out. */
+static void wait_for_many_locks(struct run *r)
+{
+    enum { WAITS = 2 * VXC_REAP_ROWS_PER_ENTRY + 1 };
+    const struct vxc_command open = {
+        .op = VXC_OP_SESSION_OPEN, .a = 60000, .value = vxc_slice_of_string("0123456789abcdef")};
+    const uint64_t holder = commit_at_primary(r, open), waiter = commit_at_primary(r, open);
+    struct vxc_replica *replica = r->c.worlds[primary(&r->c)].replica;
+
+    for (unsigned i = 0; i < 2 * WAITS; i++) {
+        char name[16];
+
+        (void)snprintf(name, sizeof name, "%u", i / 2);
+        const struct vxc_command acquire = {.op = VXC_OP_LOCK_ACQUIRE,
+                                            .session = i % 2 == 0 ? holder : waiter,
+                                            .name = vxc_slice_of_string(name),
+                                            .a = TTL_MS / 2,
+                                            .b = i + 1};
+
+        assert_int_equal(vxc_replica_propose(replica, &acquire, NULL), 0);
+    }
+    (void)commit_at_primary(r, open);
+    assert_int_equal(lock_waits(r), WAITS);
+}
+
 static void a_primary_is_ready_only_after_all_overdue_entries_have_expired(void **state)
 {
     struct run r;
@@ -537,9 +580,11 @@ static void a_primary_is_ready_only_after_all_overdue_entries_have_expired(void 
     for (uint32_t voters = 1; voters <= 3; voters += 2) {
         start(&r, voters);
         put_many(&r);
+        wait_for_many_locks(&r);
         kill_all(&r.c);
         pass(&r.c, TTL_MS);
         start_all(&r.c);
+        assert_int_equal(lock_waits(&r), 0);
         has_expired(&r);
     }
 }
