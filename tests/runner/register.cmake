@@ -75,9 +75,7 @@ function(vxc_register_test NAME TIER PRESET)
         list(APPEND T_REQUIRES build.${PRESET})
     endif()
     list(TRANSFORM T_COMMAND REPLACE "<bin>" ${bin})
-    if(PRESET MATCHES "^(asan|tsan|fuzz)$" OR VXC_SANITIZE)
-        # The sanitizers of gcc 12 crash under the address randomization of newer kernels.
-        list(PREPEND T_COMMAND setarch -R)
+    if(PRESET STREQUAL "tsan" OR VXC_SANITIZE)
         list(APPEND T_ENV "TSAN_OPTIONS=suppressions='${PROJECT_SOURCE_DIR}/tests/lib/tsan.supp'")
     endif()
 

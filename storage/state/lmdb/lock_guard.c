@@ -127,19 +127,16 @@ void vxc_store_add_sigbus_guard(const char *path)
         !vxc_lmdb_find_lock_map(path, &map)) {
         return;
     }
-    /* With -flto, gcc 12 reports a dangling pointer if atomic_store() reads the struct. */
-    const uintptr_t begin = map.begin, end = map.end;
-
     (void)pthread_once(&handler_once, install_handler);
     for (size_t i = 0; i < LOCKS_MAX; i++) {
         uintptr_t unused = 0;
 
         if (atomic_compare_exchange_strong(&locks[i].begin, &unused, UINTPTR_MAX)) {
             (void)snprintf(locks[i].path, sizeof locks[i].path, "%s", path);
-            atomic_store(&locks[i].spare, map_spare_memory(end - begin));
+            atomic_store(&locks[i].spare, map_spare_memory(map.end - map.begin));
             atomic_store(&locks[i].stopping, false);
-            atomic_store(&locks[i].end, end);
-            atomic_store(&locks[i].begin, begin);
+            atomic_store(&locks[i].end, map.end);
+            atomic_store(&locks[i].begin, map.begin);
             break;
         }
     }

@@ -8,8 +8,6 @@
 : "${VXC_CLIENT:=vxc}" "${LOAD_SECONDS:=4}"
 export TSAN_OPTIONS="suppressions=$repository/tests/lib/tsan.supp halt_on_error=1 exitcode=66"
 export ASAN_OPTIONS='halt_on_error=1 exitcode=67' LSAN_OPTIONS='exitcode=68'
-# Without address randomization, which tsan of gcc 12 does not bear on newer kernels.
-export VXC_NODE_WRAPPER='setarch -R'
 client=("$VXC_CLIENT" --timeout "${hang_seconds}s")
 
 node_start "$work/data"
