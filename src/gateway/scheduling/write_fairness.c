@@ -55,19 +55,13 @@ static enum vxc_write_priority priority_of(struct vxc_caller *caller, uint64_t s
 
 /* ---- admission ---- */
 
-static void subtract_saturating(uint64_t *bytes, uint64_t size)
-{
-    *bytes -= vxc_min_u64(*bytes, size);
-}
-
 static uint64_t write_queue_space_for(const struct vxc_gateway *g, enum vxc_write_priority priority)
 {
     uint64_t space = vxc_gateway_check_primary(g) != 0
                          ? UINT64_MAX
                          : vxc_replica_queue_space(g->options.replica, priority);
 
-    subtract_saturating(&space, g->fairness.credits);
-    return space;
+    return vxc_sub_saturating(space, g->fairness.credits);
 }
 
 static bool reserve_write_queue_space(struct vxc_caller *caller, uint64_t size)
@@ -76,8 +70,8 @@ static bool reserve_write_queue_space(struct vxc_caller *caller, uint64_t size)
     struct vxc_write_fairness_account *share = &caller->share;
 
     if (share->credit > 0 && share->credit_turn == f->turn) {
-        subtract_saturating(&f->credits, vxc_min_u64(share->credit, size));
-        subtract_saturating(&share->credit, size);
+        f->credits = vxc_sub_saturating(f->credits, vxc_min_u64(share->credit, size));
+        share->credit = vxc_sub_saturating(share->credit, size);
         return true;
     }
     if (f->free_bytes == 0 && f->paused_count == 0) {
@@ -87,7 +81,7 @@ static bool reserve_write_queue_space(struct vxc_caller *caller, uint64_t size)
     if (f->free_bytes == 0) {
         return false;
     }
-    subtract_saturating(&f->free_bytes, size);
+    f->free_bytes = vxc_sub_saturating(f->free_bytes, size);
     return true;
 }
 
@@ -134,7 +128,7 @@ static void resume_writers_of_priority(struct vxc_gateway *g, enum vxc_write_pri
                                           vxc_min_u64(space / f->paused_count, FREE_BYTES_MAX));
             c->share.credit_turn = f->turn;
             f->credits += c->share.credit;
-            subtract_saturating(&space, c->share.credit);
+            space = vxc_sub_saturating(space, c->share.credit);
             vxc_write_fairness_unpause(c);
         }
     }
