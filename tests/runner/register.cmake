@@ -19,12 +19,13 @@
 #   SINGLE_CASE       reports by its exit status alone
 #   IN_MEMORY         TMPDIR is on tmpfs if possible; the asan, soak and search variants always use the disk
 #   SANITIZE preset…  adds the variant <preset>.NAME: asan to the sanitizers tier, tsan to the full tier
+#   LONG              the asan variant is in the full tier too: for large states and long sweeps
 #   SOAK name=value…  adds soak.NAME with these variables, if there are any, and search.NAME, which has random seeds
 #   UNSEEDED          omits search.NAME
 #
 # A test's labels are "tier:<tier>", its name and each prefix of the name that ends before a dot.
 function(vxc_add_test NAME)
-    cmake_parse_arguments(T "SERIAL;FIXTURE;SINGLE_CASE;IN_MEMORY;BACKGROUND;COMPILES;UNSEEDED"
+    cmake_parse_arguments(T "SERIAL;FIXTURE;SINGLE_CASE;IN_MEMORY;BACKGROUND;COMPILES;LONG;UNSEEDED"
         "TIER;PRESET;TIMEOUT;COST;SLOTS" "COMMAND;LOCK;REQUIRES;ENV;SANITIZE;SOAK"
         TIER default TIMEOUT 900 COST 1 SLOTS 1 ${ARGN})
     if(T_UNPARSED_ARGUMENTS)
@@ -39,7 +40,9 @@ function(vxc_add_test NAME)
     endif()
     vxc_reject_pinned_seed(${NAME} "${T_COMMAND};${T_ENV}")
     vxc_register_test(${NAME} ${T_TIER} "${T_PRESET}")
-    if(asan IN_LIST T_SANITIZE)
+    if(asan IN_LIST T_SANITIZE AND T_LONG)
+        vxc_register_test(asan.${NAME} full asan)
+    elseif(asan IN_LIST T_SANITIZE)
         vxc_register_test(asan.${NAME} sanitizers asan)
     endif()
     if(tsan IN_LIST T_SANITIZE)

@@ -85,6 +85,12 @@ runs() {
     [ "$ran: $status" = 'full: 0' ]
 }
 
+@test "only the sanitized variant of a long test leaves the gate" {
+    echo 'vxc_add_test(unit LONG SANITIZE asan COMMAND true)' >>CMakeLists.txt
+    runs tools/test --list unit asan
+    [[ $output = *'default unit'* && $output = *'full asan.unit'* ]]
+}
+
 @test "an unknown sanitizer is refused" {
     echo 'vxc_add_test(unit SANITIZE asan msan COMMAND true)' >>CMakeLists.txt
     runs tools/test

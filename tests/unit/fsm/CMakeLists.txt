@@ -3,14 +3,17 @@ add_library(fsm_recipients STATIC recipients.c)
 target_link_libraries(fsm_recipients PUBLIC vxc_fsm)
 foreach(module cluster/member cluster/site command events/watch expiry/deadline expiry/expired_backlog expiry/horizon
         expiry/mark fsm inspect/describe objects/counter objects/ephemeral objects/map objects/multimap
-        objects/namespace_cleanup objects/set objects/transaction offline/catch_up offline/restore operation prefetch
-        registry/node_registry registry/registration registry/upgrade state_sync tenants/limit tenants/user)
+        objects/namespace_cleanup objects/set objects/transaction offline/catch_up operation prefetch
+        registry/node_registry registry/upgrade state_sync tenants/limit tenants/user)
     vxc_test(fsm ${module} SOURCES fixture.c LINK fsm_recipients PkgConfig::JANSSON)
+endforeach()
+foreach(module offline/restore registry/registration)
+    vxc_test(fsm ${module} LONG SOURCES fixture.c LINK fsm_recipients PkgConfig::JANSSON)
 endforeach()
 vxc_test(fsm offline/replay SOURCES fixture.c LINK fsm_recipients PkgConfig::JANSSON)
 vxc_test(fsm objects/fencing SOURCES fixture.c LINK fsm_recipients PkgConfig::JANSSON)
-vxc_test(fsm bounds COST 10 SOURCES fixture.c bulk.c bounds_state.c LINK fsm_recipients PkgConfig::JANSSON)
-vxc_test(fsm churn SOURCES fixture.c bulk.c LINK fsm_recipients PkgConfig::JANSSON)
+vxc_test(fsm bounds LONG COST 10 SOURCES fixture.c bulk.c bounds_state.c LINK fsm_recipients PkgConfig::JANSSON)
+vxc_test(fsm churn LONG SOURCES fixture.c bulk.c LINK fsm_recipients PkgConfig::JANSSON)
 foreach(module objects/lock sessions/session)
     vxc_test(fsm ${module} SOAK SOURCES fixture.c LINK fsm_recipients PkgConfig::JANSSON)
 endforeach()
