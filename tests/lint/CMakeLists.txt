@@ -1,6 +1,7 @@
-foreach(check format python shell unused old_formats)
+foreach(check format python shell_alone unused old_formats)
     vxc_add_test(lint.${check} TIER lint SINGLE_CASE BACKGROUND COST 400 COMMAND tests/lint/run ${check})
 endforeach()
+vxc_add_test(lint.shell TIER full SINGLE_CASE BACKGROUND COST 400 COMMAND tests/lint/run shell)
 foreach(check go workflow)
     vxc_add_test(lint.${check} TIER lint SINGLE_CASE COMPILES LOCK go COMMAND tests/lint/run ${check})
 endforeach()
