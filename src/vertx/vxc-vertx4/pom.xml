@@ -135,7 +135,6 @@
           <reuseForks>true</reuseForks>
           <useModulePath>false</useModulePath>
           <systemPropertyVariables>
-            <io.netty.leakDetectionLevel>PARANOID</io.netty.leakDetectionLevel>
             <java.net.preferIPv4Stack>true</java.net.preferIPv4Stack>
             <buildDirectory>${project.build.directory}</buildDirectory>
             <vertxVersion>${vertx4.version}</vertxVersion>

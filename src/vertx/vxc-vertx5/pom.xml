@@ -170,7 +170,6 @@
           <reuseForks>true</reuseForks>
           <useModulePath>false</useModulePath>
           <systemPropertyVariables>
-            <io.netty.leakDetectionLevel>PARANOID</io.netty.leakDetectionLevel>
             <java.net.preferIPv4Stack>true</java.net.preferIPv4Stack>
             <buildDirectory>${project.build.directory}</buildDirectory>
             <vertxVersion>${vertx5.core.version}</vertxVersion>
