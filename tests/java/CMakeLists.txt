@@ -15,7 +15,7 @@ foreach(line IN LISTS lines)
     if(name MATCHES "portable|junit5|example")
         set(options TIER full)
         set(fixtures build.embedded)
-    elseif(module STREQUAL "vxc-vertx4" OR part MATCHES "^(oldest.*|previous|pauses)$")
+    elseif(module STREQUAL "vxc-vertx4" OR part MATCHES "^(oldest.*|previous|pauses|suites-bus)$")
         set(options TIER full)
     endif()
     if(module STREQUAL "vxc-vertx4"
@@ -68,7 +68,7 @@ foreach(line IN LISTS lines)
 endforeach()
 
 vxc_add_test(java.boundary TIER java COMPILES REQUIRES build.java COMMAND tests/java/boundary/run)
-vxc_add_test(java.linkage TIER java COMPILES LOCK maven REQUIRES build.java COMMAND tests/java/oldest/linkage)
+vxc_add_test(java.linkage TIER full COMPILES LOCK maven REQUIRES build.java COMMAND tests/java/oldest/linkage)
 vxc_add_test(java.planted TIER java COMPILES REQUIRES build.java COMMAND tests/java/planted/run)
 vxc_add_test(java.launch TIER full REQUIRES build.java COST 20 COMMAND tests/java/launch/run)
 vxc_add_test(java.tutorial TIER full REQUIRES build.java COST 40
