@@ -124,6 +124,20 @@ saves_both_statuses() { # ARCHIVE
     [ -s opened/state.txt ]
 }
 
+@test "a long log that cannot be read is reported, and costs no other part" {
+    head -c 2M /dev/zero | tr '\0' '\n' >long.log
+    vxcd --data long --port 0 >>long.log 2>&1 3>&- &
+    local node=$!
+    cli_wait_until grep -qw ready long.log
+    run timeout -s KILL "$hang_seconds" strace -f -qq -o /dev/null -P "$PWD/long.log" -e inject=read:error=EIO \
+        vxc -e "$(cat long/endpoint)" debug --data long long.tar.gz
+    kill "$node"
+    [ "$status" -eq 0 ]
+    opened long.tar.gz
+    grep -q 'could not be read: Input/output error' opened/log.txt
+    [ -s opened/state.txt ]
+}
+
 @test "to standard output, and never over a file that is there" {
     vxc -q debug - | tar -tz | grep -q '/status-2.json$'
     echo mine >there

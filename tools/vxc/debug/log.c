@@ -6,6 +6,7 @@
 #include "tools/vxc/debug/debug.h"
 
 #include <ctype.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -202,6 +203,9 @@ static void put_lines(FILE *log, FILE *out)
         } else {
             put_redacted_line(at, out);
         }
+    }
+    if (ferror(log)) {
+        (void)fprintf(out, "The rest of the log could not be read: %s\n", strerror(errno));
     }
     (void)fprintf(out, "%lu other lines " VXC_DEBUG_LEFT_OUT "\n", others);
 }
