@@ -82,10 +82,10 @@ add_compile_options(-Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes
 add_compile_options($<$<C_COMPILER_ID:GNU>:-Wno-error=maybe-uninitialized>)
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
     # Packages get full debug information. Line numbers are enough for a stack trace, and compile a fifth faster.
-    add_compile_options($<IF:$<BOOL:${VXC_LTO}>,-g,-g1> -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
-    # Debian 12's addr2line finds no lines for most addresses in the DWARF 5 of clang.
-    add_compile_options($<$<C_COMPILER_ID:Clang>:-fdebug-default-version=4>)
-    add_link_options(-Wl,-z,relro,-z,now,-z,noexecstack)
+    # With DWARF 5, Debian 12's addr2line reports no file or a wrong one for many addresses.
+    set(debug_options -gdwarf-4 $<IF:$<BOOL:${VXC_LTO}>,-g,-g1>)
+    add_compile_options(${debug_options} -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
+    add_link_options(${debug_options} -Wl,-z,relro,-z,now,-z,noexecstack)
 endif()
 # Debug packages are indexed by the build id, which only some compilers add by default.
 add_link_options(LINKER:--build-id=sha1)

@@ -13,5 +13,7 @@ check 'no program or library contains a path of the checkout' "$repository/tests
 address=$(nm vxcd | awk '$3 == "main" { print $1 }')
 check 'an address resolves to a source line' grep -xE '/usr/src/vertx-cluster/tools/vxcd/main[.]c:[1-9].*' \
     <(addr2line -ie vxcd "$address")
+equal 'link-time optimization hides the file of no function' 0 \
+    "$(nm vxcd | awk '$2 ~ /^[tT]$/ { print $1 }' | addr2line -e vxcd | grep -c '<artificial>')"
 check 'a failed check names its file relative to the source' grep -xE 'src/fsm/[a-z_/]+[.]c' <(strings -a vxcd)
 finish
