@@ -177,13 +177,14 @@ pruning=("${prune[@]}") prune=()
 # ---- from the released chart ----
 
 enter applied
-chart=$released check 'the released chart is applied' apply
+chart=$released check 'the released chart is applied' sync
 installed=$(secrets)
+equal 'with its Secrets' 5 "$(wc -l <<<"$installed")"
 check 'and then this one' sync
 prune=("${pruning[@]}")
 check 'and again with --prune' sync
 equal 'which keeps the Secrets' "$installed" "$(secrets)"
-check "the Job issues a certificate from Helm's CA" sync --set 'users.web.grants={write:shop}'
+check 'the Job issues a certificate from that CA' sync --set 'users.web.grants={write:shop}'
 check 'which works' works web
 prune=()
 
