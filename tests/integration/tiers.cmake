@@ -193,11 +193,11 @@ vxc_script(install/containers REQUIRES build.static_full build.engine COST 240 S
 vxc_script(install/pods REQUIRES build.static_full build.engine COST 120 SLOTS 2 TIMEOUT 1800)
 vxc_script(install/static REQUIRES build.static_full LOCK other_release VARIANT full)
 vxc_script(install/static_arm64 REQUIRES build.static_full)
-vxc_script(install/chart REQUIRES build.static_full COST 300 TIMEOUT 1800)
-vxc_script(install/chart_gitops COST 120 TIMEOUT 1800)
-vxc_script(install/chart_rollout COST 120 TIMEOUT 1800)
-vxc_script(install/chart_rollout COST 120 TIMEOUT 1800 VARIANT oldest ENV VXC_KUBERNETES=oldest)
-vxc_script(install/chart_rollout COST 120 TIMEOUT 1800 VARIANT max_unavailable
+vxc_script(install/chart REQUIRES build.static_full COST 300 SLOTS 2 TIMEOUT 1800)
+vxc_script(install/chart_gitops COST 120 SLOTS 2 TIMEOUT 1800)
+vxc_script(install/chart_rollout COST 120 SLOTS 2 TIMEOUT 1800)
+vxc_script(install/chart_rollout COST 120 SLOTS 2 TIMEOUT 1800 VARIANT oldest ENV VXC_KUBERNETES=oldest)
+vxc_script(install/chart_rollout COST 120 SLOTS 2 TIMEOUT 1800 VARIANT max_unavailable
     ENV VXC_KUBERNETES_GATES=MaxUnavailableStatefulSet=true)
 vxc_script(install/fresh_machine SERIAL TIMEOUT 3600 VARIANT debian12 ARGS bookworm root)
 vxc_script(install/fresh_machine SERIAL TIMEOUT 3600 VARIANT debian13 ARGS trixie sudo)

@@ -58,8 +58,8 @@ foreach(line IN LISTS lines)
             set(serial SERIAL)
         endif()
         foreach(java 11 17 25)
-            vxc_add_test(java.portable.${java}.${module}.${part} TIER packaging ${serial} REQUIRES build.embedded
-                ENV VXC_JAVA_PORTABLE=1 VXC_JAVA_VERSION=${java} ${command})
+            vxc_add_test(java.portable.${java}.${module}.${part} TIER packaging SLOTS 2 ${serial}
+                REQUIRES build.embedded ENV VXC_JAVA_PORTABLE=1 VXC_JAVA_VERSION=${java} ${command})
         endforeach()
     endif()
     if(NOT name STREQUAL "java.vxc-client.portable")
