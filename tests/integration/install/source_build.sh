@@ -50,7 +50,7 @@ add_debian_11_packages() {
     done
     # Neither has liburing 2.1. Release 0.7 stands in, with the three later changes that the source relies on.
     sed -i 's/\btypeof\b/__typeof__/; s/\boff_t offset/__u64 offset/' "$prefix"/include/liburing{.h,/barrier.h}
-    echo '#define io_uring_free_probe free' >>"$prefix/include/liburing.h"
+    printf '#include <stdlib.h>\n#define io_uring_free_probe free\n' >>"$prefix/include/liburing.h"
     sed -i 's/^Version:.*/Version: 2.0/' "$prefix/lib/pkgconfig/liburing.pc"
     ln -s "$usr/bin/bats" "$home/bin"
 }
