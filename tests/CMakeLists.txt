@@ -91,7 +91,7 @@ endforeach()
 
 vxc_add_test(runner COMMAND bats --tap tests/runner/runner.bats)
 vxc_add_test(runner.tiers TIER full COMMAND bats --tap tests/runner/tiers.bats)
-vxc_add_test(soak.model TIER soak COMPILES COST 90 COMMAND tests/model/run)
+vxc_add_test(soak.model TIER soak COMPUTES COST 90 COMMAND tests/model/run)
 vxc_add_test(soak.failed_seeds TIER soak SINGLE_CASE COMMAND sh -c "! grep '^[^#]' tests/failed_seeds.txt")
 vxc_add_build(coverage)
 vxc_add_test(coverage TIER coverage PRESET coverage SINGLE_CASE TIMEOUT 3600 COMMAND tests/runner/coverage)

@@ -67,15 +67,15 @@ foreach(line IN LISTS lines)
     endif()
 endforeach()
 
-vxc_add_test(java.boundary TIER java COMPILES REQUIRES build.java COMMAND tests/java/boundary/run)
-vxc_add_test(java.linkage TIER full COMPILES LOCK maven REQUIRES build.java COMMAND tests/java/oldest/linkage)
-vxc_add_test(java.planted TIER java COMPILES REQUIRES build.java COMMAND tests/java/planted/run)
+vxc_add_test(java.boundary TIER java COMPUTES REQUIRES build.java COMMAND tests/java/boundary/run)
+vxc_add_test(java.linkage TIER full COMPUTES LOCK maven REQUIRES build.java COMMAND tests/java/oldest/linkage)
+vxc_add_test(java.planted TIER java COMPUTES REQUIRES build.java COMMAND tests/java/planted/run)
 vxc_add_test(java.launch TIER full REQUIRES build.java COST 20 COMMAND tests/java/launch/run)
 vxc_add_test(java.tutorial TIER full REQUIRES build.java COST 40
     COMMAND tests/integration/install/documents.sh --java docs/tutorial.md)
 vxc_add_test(java.balancer TIER full REQUIRES build.java COST 60 SERIAL COMMAND tests/java/balancer/run)
 vxc_add_test(java.migration TIER packaging REQUIRES build.java COST 90 SERIAL COMMAND tests/java/migration/run)
-vxc_add_test(java.api TIER compatibility COMPILES LOCK maven REQUIRES build.java COMMAND tests/java/api)
+vxc_add_test(java.api TIER compatibility COMPUTES LOCK maven REQUIRES build.java COMMAND tests/java/api)
 
 # The tests of each supported release, in parts of a few minutes.
 vxc_add_test(build.released_tests FIXTURE COST 30 REQUIRES build.embedded

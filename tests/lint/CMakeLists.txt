@@ -1,10 +1,10 @@
 foreach(check format python shell_alone unused old_formats)
-    vxc_add_test(lint.${check} TIER lint SINGLE_CASE BACKGROUND COST 400 COMMAND tests/lint/run ${check})
+    vxc_add_test(lint.${check} TIER lint SINGLE_CASE COMPUTES COMMAND tests/lint/run ${check})
 endforeach()
-vxc_add_test(lint.shell TIER full SINGLE_CASE BACKGROUND COST 400 COMMAND tests/lint/run shell)
+vxc_add_test(lint.shell TIER full SINGLE_CASE COMPUTES TIMEOUT 3600 COMMAND tests/lint/run shell)
 foreach(check go workflow)
-    vxc_add_test(lint.${check} TIER lint SINGLE_CASE COMPILES LOCK go COMMAND tests/lint/run ${check})
+    vxc_add_test(lint.${check} TIER lint SINGLE_CASE COMPUTES LOCK go COMMAND tests/lint/run ${check})
 endforeach()
-vxc_add_test(lint.java TIER lint SINGLE_CASE COMPILES LOCK maven COMMAND tests/lint/run java)
-vxc_add_test(lint.tidy TIER lint SINGLE_CASE COMPILES COST 400 TIMEOUT 3600
+vxc_add_test(lint.java TIER lint SINGLE_CASE COMPUTES LOCK maven COMMAND tests/lint/run java)
+vxc_add_test(lint.tidy TIER lint SINGLE_CASE COMPUTES COST 400 TIMEOUT 3600
     SOAK TIDY_NODES_MAX=50000 UNSEEDED COMMAND tests/lint/run tidy)

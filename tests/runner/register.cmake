@@ -12,10 +12,9 @@
 #   SLOTS count       default 1; more for a test that keeps processors busy
 #   LOCK name…        tests that share a lock run one at a time
 #   SERIAL            runs alone
-#   BACKGROUND        only computes: such tests run one at a time, on the processor time that the others leave
-#   COMPILES          runs compilers and has no deadlines: all such tests finish before any other starts. A test
-#                     that has both is SERIAL.
-#   FIXTURE           COMPILES something for the tests that require it, and belongs to no tier
+#   COMPUTES          runs compilers, linters or the simulator, and has no deadlines: all such tests finish before
+#                     any other starts. A test that also has deadlines is SERIAL.
+#   FIXTURE           COMPUTES something for the tests that require it, and belongs to no tier
 #   SINGLE_CASE       reports by its exit status alone
 #   IN_MEMORY         TMPDIR is on tmpfs if possible; the asan, soak and search variants always use the disk
 #   SANITIZE preset…  adds the variant <preset>.NAME: asan to the sanitizers tier, tsan to the full tier
@@ -25,7 +24,7 @@
 #
 # A test's labels are "tier:<tier>", its name and each prefix of the name that ends before a dot.
 function(vxc_add_test NAME)
-    cmake_parse_arguments(T "SERIAL;FIXTURE;SINGLE_CASE;IN_MEMORY;BACKGROUND;COMPILES;LONG;UNSEEDED"
+    cmake_parse_arguments(T "SERIAL;FIXTURE;SINGLE_CASE;IN_MEMORY;COMPUTES;LONG;UNSEEDED"
         "TIER;PRESET;TIMEOUT;COST;SLOTS" "COMMAND;LOCK;REQUIRES;ENV;SANITIZE;SOAK"
         TIER default TIMEOUT 900 COST 1 SLOTS 1 ${ARGN})
     if(T_UNPARSED_ARGUMENTS)
@@ -82,18 +81,13 @@ function(vxc_register_test NAME TIER PRESET)
         list(APPEND T_ENV "TSAN_OPTIONS=suppressions='${PROJECT_SOURCE_DIR}/tests/lib/tsan.supp'")
     endif()
 
-    if(T_COMPILES OR T_FIXTURE)
-        set_property(GLOBAL APPEND PROPERTY vxc_compiling_tests ${NAME})
+    if(T_COMPUTES OR T_FIXTURE)
+        set_property(GLOBAL APPEND PROPERTY vxc_computing_tests ${NAME})
     else()
         list(APPEND T_REQUIRES build.done)
     endif()
-    if(T_BACKGROUND)
-        list(PREPEND T_COMMAND nice -n 19)
-        list(APPEND T_LOCK background)
-        set(T_TIMEOUT 3600)
-    endif()
-    # These tiers keep every processor busy, so a low-priority test can take as long as the whole tier.
-    if(TIER MATCHES "soak|search" AND "nice" IN_LIST T_COMMAND)
+    # These tests share the processors, so each can take as long as all of them.
+    if(TIER STREQUAL "soak" AND T_COMPUTES)
         set(T_TIMEOUT 14400)
     endif()
 
@@ -146,7 +140,7 @@ endfunction()
 
 # Call after the last test. DEPENDS orders the tests of a run, and adds none to it.
 function(vxc_finish_tests)
-    get_property(compiling GLOBAL PROPERTY vxc_compiling_tests)
+    get_property(computing GLOBAL PROPERTY vxc_computing_tests)
     vxc_add_test(build.done FIXTURE COMMAND true)
-    set_tests_properties(build.done PROPERTIES DEPENDS "${compiling}")
+    set_tests_properties(build.done PROPERTIES DEPENDS "${computing}")
 endfunction()

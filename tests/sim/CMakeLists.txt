@@ -24,7 +24,7 @@ set_target_properties(vxc-sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINA
 
 # vxc_seeds(NAME TIER FIRST COUNT OPTION…)
 function(vxc_seeds NAME TIER)
-    vxc_add_test(${NAME} TIER ${TIER} BACKGROUND COST 300 COMMAND tests/sim/run_seeds ${ARGN})
+    vxc_add_test(${NAME} TIER ${TIER} COMPUTES TIMEOUT 3600 COMMAND tests/sim/run_seeds ${ARGN})
 endfunction()
 
 # vxc_long_seeds(NAME FIRST COUNT OPTION…): soak.NAME, and search.NAME, whose rounds are too short for --coverage.
@@ -40,8 +40,8 @@ set(leases --workload leases --coverage --seconds 120)
 set(sites --workload sites --coverage)
 set(space --workload space --coverage)
 
-vxc_add_test(sim.short COST 20 COMMAND nice tests/sim/run_seeds 1 150 --coverage)
-vxc_add_test(sim.deterministic TIER extended COST 20 COMMAND nice tests/sim/repeat_seeds)
+vxc_add_test(sim.short COST 300 COMMAND tests/sim/run_seeds 1 150 --coverage)
+vxc_add_test(sim.deterministic TIER extended COMPUTES COMMAND tests/sim/repeat_seeds)
 vxc_seeds(sim.access extended 1 100 ${access})
 vxc_seeds(sim.discovery extended 1 400 --workload discovery)
 # Six sweeps of 64 seeds: --expect 3, 1 and 2, each with a restart before and after a failover.
@@ -72,8 +72,8 @@ foreach(line IN LISTS bugs)
     if(NOT line MATCHES "^([a-z_]+) +([0-9]+) ")
         message(FATAL_ERROR "planted.txt: expected a bug, a seed and a description: ${line}")
     endif()
-    vxc_add_test(planted.${CMAKE_MATCH_1} TIER extended REQUIRES build.planted
-        COMMAND nice tests/sim/find_planted ${CMAKE_MATCH_1} ${CMAKE_MATCH_2})
+    vxc_add_test(planted.${CMAKE_MATCH_1} TIER extended COMPUTES REQUIRES build.planted
+        COMMAND tests/sim/find_planted ${CMAKE_MATCH_1} ${CMAKE_MATCH_2})
 endforeach()
 
 if(TARGET planted_code)
