@@ -41,6 +41,7 @@ set(sites --workload sites --coverage)
 set(space --workload space --coverage)
 
 vxc_add_test(sim.short COST 300 COMMAND tests/sim/run_seeds 1 150 --coverage)
+vxc_add_test(sim.replaced_calls COMMAND tests/sim/replaced_calls ${CMAKE_NM})
 vxc_add_test(sim.deterministic TIER extended COMPUTES COMMAND tests/sim/repeat_seeds)
 vxc_seeds(sim.access extended 1 100 ${access})
 vxc_seeds(sim.discovery extended 1 400 --workload discovery)

@@ -398,3 +398,14 @@ int poll(struct pollfd *fds, nfds_t count, int timeout_ms)
 
     return (int)syscall(SYS_ppoll, fds, count, timeout_ms < 0 ? NULL : &limit, NULL, 0);
 }
+
+/* The fortified headers call this instead if the compiler knows the size of the array. */
+int __poll_chk(struct pollfd *fds, nfds_t count, int timeout_ms, size_t size);
+
+int __poll_chk(struct pollfd *fds, nfds_t count, int timeout_ms, size_t size)
+{
+    if (count > size / sizeof *fds) {
+        sim_broken("a poll of %lu descriptors in %zu bytes", count, size);
+    }
+    return poll(fds, count, timeout_ms);
+}

@@ -442,6 +442,28 @@ ssize_t read(int fd, void *bytes, size_t size)
     return got;
 }
 
+/* The fortified headers call these instead if the compiler knows the size of the buffer. */
+ssize_t __pread_chk(int fd, void *bytes, size_t size, off_t offset, size_t capacity);
+ssize_t __read_chk(int fd, void *bytes, size_t size, size_t capacity);
+
+static size_t checked_size(size_t size, size_t capacity)
+{
+    if (size > capacity) {
+        sim_broken("a read of %zu bytes into a buffer of %zu", size, capacity);
+    }
+    return size;
+}
+
+ssize_t __pread_chk(int fd, void *bytes, size_t size, off_t offset, size_t capacity)
+{
+    return pread(fd, bytes, checked_size(size, capacity), offset);
+}
+
+ssize_t __read_chk(int fd, void *bytes, size_t size, size_t capacity)
+{
+    return read(fd, bytes, checked_size(size, capacity));
+}
+
 /* The next block from `at` on that is data, or a hole; the end is a hole. */
 static off_t seek_block(const struct file *file, uint64_t at, uint8_t data)
 {
