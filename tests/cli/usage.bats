@@ -111,6 +111,8 @@ END
     says 'takes no value'
     exits 2 vxc map get m k --ttl 5s
     says 'map get has no option "--ttl"'
+    exits 2 vxc map get m -ZKttUB
+    says 'put "--" before it'
     exits 2 vxc counter add c many
     exits 2 vxc counter add c 9223372036854775808
     exits 2 vxc session get x

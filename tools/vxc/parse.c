@@ -255,6 +255,9 @@ static bool suggest_topic(const char *word)
         (void)fprintf(stderr, "vxc: unknown option \"%s\"\n", word);
     }
     print_suggestion(bare, words, count, "--");
+    if (cli->command != NULL && cli->argc < cli->command->args_min) {
+        (void)fputs("  if it is an argument, put \"--\" before it and after all options\n", stderr);
+    }
     if (cli->command != NULL) {
         (void)fprintf(stderr, "  to list its options, run: vxc help %s%s%s\n", cli->family->name,
                       cli->command->name[0] != '\0' ? " " : "", cli->command->name);
