@@ -24,8 +24,8 @@ public abstract class Inspection extends WebSessionScenario {
     }
 
     private JsonObject entry(String map, String key) {
-        return new JsonObject(Vxc.awaitOutput("-e", server.endpoint(), "map", "get", map, key, "--type", "auto", "-o",
-                "json"));
+        return new JsonObject(Vxc.awaitOutput("-e", server.endpoint(), "map", "get", "--type", "auto", "-o", "json",
+                "--", map, key)); // a random session id can start with "-"
     }
 
     @Test
