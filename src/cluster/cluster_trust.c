@@ -3,7 +3,8 @@
  *   with a secret      the proof of the secret decides, on any address
  *   without a secret   only loopback, in both directions. A node certificate authenticates a peer.
  *                      A peer without TLS, or with another certificate of a trusted authority, is
- *                      anonymous: accepted only if anonymous clients have operator permission.
+ *                      anonymous: accepted only if a client without credentials would be, so
+ *                      only from this node's account or root.
  *
  * Anonymous peers may be nodes of another cluster that reuses a port. They cannot stop this node by
  * dialing it, and once it has a cluster id, they must have the same id to stop it at all.
@@ -24,6 +25,21 @@ static bool has_untrusted_certificate(const struct vxc_tls_stream *tls, const ch
 {
     return !vxc_tls_stream_has_peer_certificate(tls) ||
            strcmp(problem, vxc_tls_stream_certificate_error(tls)) == 0;
+}
+
+[[nodiscard]] static int check_account(const struct vxc_conn *conn, struct vxc_error *err)
+{
+    const enum vxc_account account = vxc_conn_account(conn);
+
+    if (account == VXC_ACCOUNT_GONE) {
+        return vxc_error_set(err, VXC_ECLOSED, "the peer has closed the connection");
+    }
+    return account == VXC_ACCOUNT_TRUSTED
+               ? 0
+               : vxc_error_set(err, VXC_ESECRET, "%s: give all nodes the same --secret-file",
+                               account == VXC_ACCOUNT_OTHER
+                                   ? "the nodes run under different accounts"
+                                   : "this system cannot tell under which account a peer runs");
 }
 
 int vxc_conn_check_peer_without_secret(const struct vxc_conn *conn, bool outgoing,
@@ -49,7 +65,7 @@ int vxc_conn_check_peer_without_secret(const struct vxc_conn *conn, bool outgoin
             problem);
     }
     *is_anonymous = problem != NULL;
-    return 0;
+    return *is_anonymous ? check_account(conn, err) : 0;
 }
 
 int vxc_link_check_trust(struct link *link, struct vxc_error *err)

@@ -366,7 +366,9 @@ void vxc_gateway_on_frame(void *data, struct vxc_conn *conn, const struct vxc_fr
     vxc_connection_stats_on_request(&caller->stats, conn, vxc_gateway_cached_now_us(g));
     if (!caller->has_received_frame) {
         caller->has_received_frame = true;
-        vxc_identity_authenticate(caller);
+        if (!vxc_identity_authenticate(caller)) {
+            return;
+        }
     }
     if (caller->lease != NULL) {
         const uint64_t now_ms = vxc_gateway_now_ms(g);

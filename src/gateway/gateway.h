@@ -86,7 +86,9 @@ struct vxc_gateway_options {
     const char *client_name;
     /* certificate name of nodes, which may read the status and members; NULL = none */
     const char *node_name;
-    bool refuses_anonymous;    /* otherwise clients without credentials have all permissions */
+    /* otherwise a trusted account (vxc_conn_account) needs no credentials */
+    bool refuses_anonymous;
+    const char *local_token;   /* stands for a trusted account; NULL or "" = none; borrowed */
     bool require_auth;         /* `client_name` has no implicit write access */
     const char *peers_refusal; /* why members cannot be added; NULL = they can */
     /* The site that a member reports, which may not be recorded yet. NULL = use the recorded
@@ -141,6 +143,9 @@ bool vxc_gateway_exceeds_inflight_budget(const struct vxc_gateway *gateway);
 void vxc_gateway_refuse_new_requests(struct vxc_gateway *gateway);
 /* Notifies the clients that the node is stopping, so that no grace period will run. */
 void vxc_gateway_announce_stop(struct vxc_gateway *gateway);
+
+/* Why this account needs credentials, and how to get them; NULL = it needs none. Any thread. */
+const char *vxc_gateway_account_refusal(enum vxc_account account);
 
 /* The `source` in audit lines about vxcd's HTTP port. */
 #define VXC_SOURCE_ADMIN_PORT "admin_port"

@@ -488,8 +488,8 @@ void vxc_pending_begin(struct vxc_pending_request *request, const struct vxc_mes
 
 /* ---- identity.c ---- */
 
-/* Authenticates a new connection before its first frame is handled. */
-void vxc_identity_authenticate(struct vxc_caller *caller);
+/* Authenticates a new connection before its first frame is handled. False: it was closed. */
+[[nodiscard]] bool vxc_identity_authenticate(struct vxc_caller *caller);
 /* Authenticates the caller with the token of a hello, if it has one. */
 void vxc_identity_on_hello(struct vxc_caller *caller, struct vxc_slice token);
 /* The user's name, "(admin)" or "(local)". */

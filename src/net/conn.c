@@ -34,6 +34,17 @@ bool vxc_conn_is_local(const struct vxc_conn *conn)
     return conn->peer.on_frame != NULL;
 }
 
+enum vxc_account vxc_conn_account(const struct vxc_conn *conn)
+{
+    uv_os_fd_t fd = -1;
+
+    if (vxc_conn_is_local(conn)) {
+        return VXC_ACCOUNT_TRUSTED;
+    }
+    (void)uv_fileno((const uv_handle_t *)&conn->tcp, &fd); /* without a socket, the peer is gone */
+    return vxc_account_of_peer(conn->listener->account_check, fd, conn->slot == SLOT_DIALED);
+}
+
 const char *vxc_conn_acting_user(const struct vxc_conn *conn)
 {
     return conn->peer.acts_as;

@@ -18,6 +18,7 @@
 #define VXC_NET_CONN_H
 
 #include "base/bytes.h"
+#include "base/system/account.h"
 #include "wire/frame.h"
 
 #include <stdint.h>
@@ -92,6 +93,10 @@ const char *vxc_conn_address(const struct vxc_conn *conn);
 /* The TLS stream (tls/stream.h), for the remote identity and channel binding. NULL for
  * plaintext. */
 const struct vxc_tls_stream *vxc_conn_tls(const struct vxc_conn *conn);
+
+/* Who owns the other end, if the listener checks accounts; costs system calls. An in-process peer
+ * is trusted. */
+enum vxc_account vxc_conn_account(const struct vxc_conn *conn);
 
 /* Whether the connection has an in-process peer instead of a socket. */
 bool vxc_conn_is_local(const struct vxc_conn *conn);

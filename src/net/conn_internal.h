@@ -108,6 +108,7 @@ struct vxc_listener {
     struct vxc_conn_hooks hooks;
     uint32_t connections_max;
     uint32_t guests_max;
+    enum vxc_account_check account_check;
     uint32_t count;     /* all connections */
     uint32_t uncounted; /* dialed, guest and exempt connections */
     uint32_t guest_count;

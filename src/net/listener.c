@@ -153,6 +153,12 @@ static void on_sweep(uv_timer_t *timer)
     (void)uv_tcp_getsockname(&l->tcp, (struct sockaddr *)&address, &size);
     l->port = ntohs(address.ss_family == AF_INET ? ((struct sockaddr_in *)&address)->sin_port
                                                  : ((struct sockaddr_in6 *)&address)->sin6_port);
+    if (options->checks_accounts) {
+        uv_os_fd_t fd = -1;
+
+        (void)uv_fileno((uv_handle_t *)&l->tcp, &fd); /* cannot fail after bind */
+        l->account_check = vxc_account_choose_check(fd);
+    }
     return 0;
 }
 
@@ -195,6 +201,11 @@ int vxc_listener_attach(struct vxc_listener *l, const struct vxc_conn_peer *peer
                         struct vxc_conn **conn)
 {
     return vxc_conn_start_local(l, peer, conn);
+}
+
+enum vxc_account_check vxc_listener_account_check(const struct vxc_listener *l)
+{
+    return l->account_check;
 }
 
 uint64_t vxc_listener_timed_out_total(const struct vxc_listener *l)

@@ -26,6 +26,7 @@ struct vxc_listener_options {
     uint32_t connections_max;
     uint32_t guests_max;         /* in addition to connections_max */
     uint64_t held_bytes_max;     /* 0 = VXC_NODE_HELD_BYTES_MAX */
+    bool checks_accounts;        /* otherwise vxc_conn_account() trusts everyone */
     struct vxc_conn_hooks hooks; /* for every connection */
 };
 
@@ -51,6 +52,7 @@ struct vxc_listener_tls {
 uint32_t vxc_listener_plaintext_count(const struct vxc_listener *listener, const char **last);
 
 uint16_t vxc_listener_port(const struct vxc_listener *listener);
+enum vxc_account_check vxc_listener_account_check(const struct vxc_listener *listener);
 /* Open accepted connections, excluding guests and exempt ones. */
 uint32_t vxc_listener_count(const struct vxc_listener *listener);
 /* Connections refused for lack of a slot or of memory. */

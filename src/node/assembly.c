@@ -1,6 +1,5 @@
 /* Creates the gateway, the replica, the listener and the cluster of a node, and connects them. */
 #include "base/minmax.h"
-#include "base/text/endpoint.h"
 #include "cluster/secret.h"
 #include "node/data/lost_writes.h"
 #include "node/data/state_format.h"
@@ -67,13 +66,6 @@ static void write_status(void *data, struct vxc_buffer *out)
     vxc_node_status(data, out);
 }
 
-bool vxc_node_refuses_anonymous(const struct vxc_node *n)
-{
-    return n->options.require_auth ||
-           (vxc_node_uses_tls(n) && !vxc_host_is_loopback(n->options.host) &&
-            !vxc_config_is_plaintext(&n->options));
-}
-
 static bool certificate_of(void *data, struct vxc_conn *conn,
                            struct vxc_client_certificate *certificate)
 {
@@ -121,6 +113,7 @@ int vxc_node_create_gateway(struct vxc_node *n, struct vxc_error *err)
         .client_name = "client.vxc.internal",
         .node_name = "node.vxc.internal",
         .refuses_anonymous = vxc_node_refuses_anonymous(n),
+        .local_token = n->access.token,
         .require_auth = n->options.require_auth,
         .budget = &n->budget,
     };
@@ -322,6 +315,7 @@ int vxc_node_listen(struct vxc_node *n, const struct vxc_conn_hooks *hooks, stru
         .port = vxc_node_port(n),
         .guests_max = VXC_CONN_GUESTS_MAX,
         .held_bytes_max = n->budget.held,
+        .checks_accounts = vxc_node_checks_accounts(n),
         .hooks = *hooks,
     };
     int rv;
@@ -422,7 +416,8 @@ int vxc_node_open_network(struct vxc_node *n, struct vxc_error *err)
 
     if (rv == 0 && n->options.host != NULL) {
         vxc_identity_write_port(&n->identity, vxc_listener_port(n->listener));
-        rv = vxc_node_write_endpoint(n, err);
+        rv = vxc_node_open_local_token(n, err);
+        rv = rv != 0 ? rv : vxc_node_write_endpoint(n, err);
     }
     return rv != 0 ? rv : create_cluster(n, err);
 }

@@ -23,6 +23,7 @@
 #include "gateway/gateway.h"
 #include "net/listener.h"
 #include "net/loop.h"
+#include "node/access.h"
 #include "node/backup/backup.h"
 #include "node/config/config.h"
 #include "node/data/clock_file.h"
@@ -123,7 +124,7 @@ struct vxc_node {
         void (*on_reload)(void *data);       /* see local/http_visitor.h; may be NULL */
         void *on_reload_data;
     } tls;
-    bool warned_about_auth;
+    struct vxc_node_access access;
     struct vxc_buffer secret;
     struct vxc_cluster *cluster;
     struct vxc_discovery *discovery;
@@ -187,8 +188,6 @@ const uint8_t *vxc_node_cluster_id(const struct vxc_node *node);
  * or --cluster-id names another cluster. */
 [[nodiscard]] int vxc_node_bind_vote_to_cluster_id(struct vxc_node *node, struct vxc_error *err);
 
-/* Whether clients and peers must authenticate. */
-bool vxc_node_refuses_anonymous(const struct vxc_node *node);
 /* The address of a member; "" = unknown. */
 const char *vxc_node_address_of(void *node, uint64_t node_id);
 [[nodiscard]] int vxc_node_create_gateway(struct vxc_node *node, struct vxc_error *err);
@@ -311,11 +310,6 @@ void vxc_node_collect_stats(struct vxc_node *node,
 
 /* Appends the status as one JSON object. Driver thread only. */
 void vxc_node_status(struct vxc_node *node, struct vxc_buffer *out);
-
-/* ---- access.c ---- */
-
-/* Called each turn. Logs at most one authentication warning per run. */
-void vxc_node_warn_about_auth(struct vxc_node *n);
 
 /* ---- data/endpoint_file.c ---- */
 

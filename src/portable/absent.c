@@ -2,6 +2,7 @@
  * that need them, so only the functions that every node calls are reachable.
  */
 #include "base/check.h"
+#include "base/system/account.h"
 #include "base/system/lookup.h"
 #include "net/conn_internal.h"
 #include "net/dial.h"
@@ -40,6 +41,18 @@ int vxc_verify_file_in_child(int fd, const char *path, const struct vxc_verify_c
 int vxc_log_io_uring_create(struct vxc_log_device **device)
 {
     return VXC_EUNSUPPORTED;
+}
+
+/* ---- accounts ---- */
+
+enum vxc_account_check vxc_account_choose_check(int listening_fd)
+{
+    return VXC_ACCOUNT_CHECK_IMPOSSIBLE;
+}
+
+enum vxc_account vxc_account_of_peer(enum vxc_account_check check, int fd, bool is_dialed)
+{
+    return check == VXC_ACCOUNT_CHECK_OFF ? VXC_ACCOUNT_TRUSTED : VXC_ACCOUNT_UNKNOWN;
 }
 
 /* ---- peers ---- */

@@ -30,7 +30,6 @@ static const struct {
     {"admin-name", "TLS"},
     {"require-auth", "mandatory authentication"},
     {"advertise", "addresses other than loopback"},
-    {"i-accept-plaintext-on", "addresses other than loopback"},
     {"admin", "the admin port"},
     {"backup", "scheduled backups"},
     {"backup-every", "scheduled backups"},

@@ -585,6 +585,12 @@ bool vxc_conn_is_local(const struct vxc_conn *conn)
     return conn->peer.is_in_process;
 }
 
+enum vxc_account vxc_conn_account(const struct vxc_conn *conn)
+{
+    (void)conn;
+    return VXC_ACCOUNT_TRUSTED;
+}
+
 const char *vxc_conn_acting_user(const struct vxc_conn *conn)
 {
     (void)conn;

@@ -1,8 +1,8 @@
 /* Authentication: determines a caller's user.
  *
- * The token decides, or else the certificate. Without either, the caller is the local operator,
- * with all permissions. permission.c authorizes requests, and revocation.c handles identity
- * changes.
+ * The token decides, or else the certificate. Without either, a caller from a trusted account is
+ * the local operator, with all permissions. permission.c authorizes requests, and revocation.c
+ * handles identity changes.
  *
  * If authentication fails, hello still succeeds and later requests get EDENIED, so that clients
  * that do not know this code still report the reason. A revoked certificate fails even with a valid
@@ -118,6 +118,14 @@ struct vxc_slice vxc_identity_token_user(struct vxc_slice token)
     return vxc_user_name_is_valid(name) && token.data[name.size] == '.' ? name : vxc_slice(NULL, 0);
 }
 
+static bool is_local_token(const struct vxc_gateway *g, struct vxc_slice token)
+{
+    const char *local = g->options.local_token;
+
+    return local != NULL && token.size == strlen(local) &&
+           CRYPTO_memcmp(token.data, local, token.size) == 0;
+}
+
 static void authenticate_token(struct vxc_caller *caller, struct vxc_slice token)
 {
     struct vxc_fsm *fsm = caller->gateway->options.fsm;
@@ -125,6 +133,11 @@ static void authenticate_token(struct vxc_caller *caller, struct vxc_slice token
     struct vxc_slice secret;
     struct vxc_user_view view;
 
+    if (is_local_token(caller->gateway, token)) {
+        forget_user(caller);
+        vxc_denied_stop_close_timer(caller);
+        return;
+    }
     if (name.size == 0) {
         set_user(caller, vxc_slice_of_string("?"),
                  "malformed token: expected a user name, a dot and 43 characters");
@@ -302,26 +315,60 @@ static void deny_if_unprivileged(struct vxc_caller *caller)
     }
 }
 
-void vxc_identity_authenticate(struct vxc_caller *caller)
+const char *vxc_gateway_account_refusal(enum vxc_account account)
+{
+    static const char *const refusals[] = {
+        [VXC_ACCOUNT_OTHER] =
+            "authentication required: only the node's own account and root need no credentials; "
+            "run as one of them, or use a token from: vxc user add NAME --grant "
+            "write:NAMESPACE --token-out FILE",
+        [VXC_ACCOUNT_GONE] = "the account of this connection could not be determined; try again",
+        [VXC_ACCOUNT_UNKNOWN] =
+            "authentication required: this node cannot tell the account of a connection; use the "
+            "file \"token\" in its data directory as the token file",
+    };
+
+    return refusals[account];
+}
+
+/* Why a caller without credentials is refused; NULL = it is the local operator. */
+static const char *anonymous_refusal(const struct vxc_caller *caller, bool *is_gone)
+{
+    if (caller->gateway->options.refuses_anonymous) {
+        return "authentication required: use a client certificate (--tls) or a token "
+               "(--token-file)";
+    }
+    const enum vxc_account account = vxc_conn_account(caller->conn);
+
+    *is_gone = account == VXC_ACCOUNT_GONE;
+    return vxc_gateway_account_refusal(account);
+}
+
+bool vxc_identity_authenticate(struct vxc_caller *caller)
 {
     const struct vxc_gateway *g = caller->gateway;
     const char *user_name = vxc_conn_acting_user(caller->conn);
     struct vxc_client_certificate certificate = {.problem = ""};
+    const char *refusal;
+    bool is_gone = false;
 
     if (user_name != NULL) {
         set_user(caller, vxc_slice_of_string(user_name), NULL);
     } else if (g->options.certificate_of != NULL &&
                g->options.certificate_of(g->options.data, caller->conn, &certificate)) {
         authenticate_certificate(caller, &certificate);
-    } else if (g->options.refuses_anonymous && !vxc_conn_is_local(caller->conn)) {
-        set_user(
-            caller, vxc_slice(NULL, 0),
-            "authentication required: use a client certificate (--tls) or a token (--token-file)");
+    } else if (!vxc_conn_is_local(caller->conn) &&
+               (refusal = anonymous_refusal(caller, &is_gone)) != NULL) {
+        set_user(caller, vxc_slice(NULL, 0), refusal);
     }
     caller->legacy_levels = vxc_permissions_by_namespace_name(caller, vxc_slice(NULL, 0));
     caller->levels = caller->legacy_levels; /* until it selects another namespace */
     deny_if_unprivileged(caller);
     vxc_connection_slot_take(caller);
+    if (is_gone) { /* not a denial: a client that still waits must retry */
+        vxc_conn_disconnect(caller->conn, VXC_ECLOSED, "closed before it was identified", false);
+    }
+    return !is_gone;
 }
 
 void vxc_identity_on_hello(struct vxc_caller *caller, struct vxc_slice token)

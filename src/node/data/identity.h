@@ -10,6 +10,7 @@
  *   DIR/discovery  the state of --discover, until the node has data (discover.h)
  *   DIR/fenced     a site failover has removed this node (site.h)
  *   DIR/lost-writes/  entries that a site failover did not keep (lost_writes.h)
+ *   DIR/token      stands for the node's own account where that cannot be checked (access.h)
  *   DIR/clock      the time record (clock_file.h)
  *   DIR/corruption counters of detected corruption (corruption.h)
  *   DIR/restored   the first log entry after a restore (storage/log/restore_entry.h)

@@ -20,7 +20,7 @@ STARTS = {"empty": "an empty data directory", "restart": "%s keys" % figures.cou
 def _portable_node(ctx: Any) -> Vxcd:
     programs = copy.copy(ctx)
     programs.program = lambda name: os.path.join(NODE, name) if name == "vxcd" else ctx.program(name)
-    return Vxcd(programs, PORTABLE)
+    return Vxcd(programs, PORTABLE, options=("--port", "0", "--i-accept-plaintext-on", "127.0.0.1"))
 
 
 def _starts(ctx: Any) -> dict[str, list[dict]]:

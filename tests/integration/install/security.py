@@ -520,7 +520,6 @@ def secure_running_cluster(c):
     print("ok plaintext is rejected")
 
     follow("Require authentication", c.admin)
-    wait_for("nodes with users warn", lambda: all("auth_not_required" in node.log() for node in c.nodes))
     c.admin.copy("shop.token", c.host)
     application = Application(c.host, "--tls certs/client --token-file shop.token")
     generic.stop()

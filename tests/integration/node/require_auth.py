@@ -45,13 +45,12 @@ def a_node_that_nobody_can_authenticate_to_says_so():
 
 
 @check
-def the_first_user_brings_a_warning():
+def without_the_option_the_own_account_adds_the_first_user():
     restart(node)
     c, hello = enter(node)
-    assert hello["user"] == b"(local)" and "auth_not_required" not in node.log_text()
+    assert hello["user"] == b"(local)"
     grant = wire.payload("user_grant", level=OPERATOR, namespace_name="*")
     assert code(c, "user_set", name="ops", grants=[grant], tokens=[hashlib.sha256(SECRET.encode()).digest()]) == 0
-    await_log(node, "auth_not_required")
 
 
 @check

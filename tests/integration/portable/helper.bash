@@ -5,7 +5,7 @@
 
 # A directory like VXC_BIN whose vxcd is the portable node. It is a copy, because other tests run Maven.
 portable_bin=$work/portable
-cp -r "$repository/src/vertx/vxc-portable/target/node" "$portable_bin" || give_up 'the portable node is built'
+"$repository/tests/lib/open_portable_node" "$portable_bin" || give_up 'the portable node is built'
 ln -s "$VXC_BIN/vxc" "$VXC_BIN/test-programs" "$portable_bin"
 
 # portable COMMAND…: the command finds the portable node as vxcd.

@@ -9,7 +9,7 @@ data=$work/data
 
 for option in --initial-cluster=1=127.0.0.1:7411,2=127.0.0.1:7412 --join=127.0.0.1:7411 --discover=localhost --expect=3 \
     "--secret-file=$work/secret" "--tls=$work/tls" --admin-name=root --require-auth --host=0.0.0.0 \
-    --advertise=192.0.2.1 --i-accept-plaintext-on=192.0.2.1 --admin=127.0.0.1:7480 "--backup=$work/backups" \
+    --advertise=192.0.2.1 --admin=127.0.0.1:7480 "--backup=$work/backups" \
     --backup-every=5m --backup-keep=3 --backup-keep-daily=2 --backup-keep-weekly=2 --backup-keep-min=2 \
     --clean-cache-mib=257 --connections-max=5001; do
     portable refuses "${option%%=*} is refused" 2 "${option%%=*} .*$remedy" vxcd --data "$data" "$option"
@@ -73,9 +73,15 @@ has_been_down() {
     [ $(($(now_ms) - stopped_ms)) -gt 3000 ]
 }
 wait_until "$hang_seconds" has_been_down
-portable node_start "$work/lz4" --trust-wall-clock
-check 'with --trust-wall-clock, its downtime counts toward TTLs' \
+portable node_start "$work/lz4"
+check 'its downtime counts toward TTLs' \
     test "$(status_value cluster_time_ms)" -ge $((cluster_ms + 2500))
+node_stop
+
+PATH=$portable_bin/node:$PATH node_start "$work/lz4"
+refuses 'by default, it needs credentials' 5 'the file "token" in its data directory' vxc counter get c
+equal 'its token is private' 600 "$(stat -c %a "$work/lz4/token")"
+check "and has an operator's permissions" vxc --token-file "$work/lz4/token" user list
 node_stop
 
 mapfile -t ports < <(free_ports 2)

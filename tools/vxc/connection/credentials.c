@@ -1,8 +1,10 @@
 #include "tools/vxc/connection/credentials.h"
 
 #include "client/auth/token_file.h"
+#include "node/access.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -44,6 +46,18 @@ int vxc_credentials_export(const struct vxc_cli *cli)
 const char *vxc_credentials_token_file(void)
 {
     return env_variable(TOKEN_VARIABLE);
+}
+
+int vxc_credentials_use_local_token(const struct vxc_cli *cli, const char *data)
+{
+    char path[PATH_MAX + sizeof "/" VXC_LOCAL_TOKEN_FILE];
+
+    (void)snprintf(path, sizeof path, "%s/" VXC_LOCAL_TOKEN_FILE, data);
+    if (env_variable(TOKEN_VARIABLE) != NULL || env_variable(TLS_VARIABLE) != NULL ||
+        access(path, R_OK) != 0 || setenv(TOKEN_VARIABLE, path, 1) == 0) {
+        return 0;
+    }
+    return vxc_cli_fail(cli, VXC_EXIT_REFUSED, "%s: %s", path, strerror(errno));
 }
 
 /* ---- unusable files ---- */

@@ -14,6 +14,9 @@
 
 /* The caller's token file; NULL = none is configured. */
 const char *vxc_credentials_token_file(void);
+/* Uses the token in this data directory, if there is one and no credential is configured. Returns
+ * 0, or an exit status after a message. */
+[[nodiscard]] int vxc_credentials_use_local_token(const struct vxc_cli *cli, const char *data);
 
 /* Called before the first connection. Returns 0, or an exit status after a message. */
 [[nodiscard]] int vxc_credentials_check(const struct vxc_cli *cli);

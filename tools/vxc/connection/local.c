@@ -1,5 +1,6 @@
 #include "tools/vxc/connection/local.h"
 
+#include "tools/vxc/connection/credentials.h"
 #include "tools/vxc/connection/installed.h"
 #include "tools/vxc/offline/pending_writes.h"
 #include "tools/vxc/text/cmdline.h"
@@ -80,14 +81,16 @@ static bool read_running_endpoint(const char *data, char *endpoint, size_t capac
         vxc_cli_print_message(cli, "using the embedded server at %s (%s)", cli->endpoints, data);
         is_reported = true;
     }
-    return 0;
+    return vxc_credentials_use_local_token(cli, data);
 }
 
 int vxc_local_find_endpoint(struct vxc_cli *cli)
 {
-    cli->uses_local_node =
-        read_endpoint_file("vxc-data", cli->endpoints, sizeof cli->endpoints) == VXC_OK ||
-        vxc_installed_endpoint(cli->endpoints, sizeof cli->endpoints) == VXC_OK;
+    if (read_endpoint_file("vxc-data", cli->endpoints, sizeof cli->endpoints) == VXC_OK) {
+        cli->uses_local_node = true;
+        return vxc_credentials_use_local_token(cli, "vxc-data");
+    }
+    cli->uses_local_node = vxc_installed_endpoint(cli->endpoints, sizeof cli->endpoints) == VXC_OK;
     return cli->uses_local_node ? 0 : find_embedded_server(cli);
 }
 

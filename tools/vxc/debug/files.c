@@ -20,7 +20,7 @@ static const char *const known_names[] = {
     "alone", "clean", "clock", "corruption", "discarded", "discovery", "doctor.tmp", "endpoint",
     "fenced", "incoming", "install", "lock", "log", "lost-writes", "node", "outgoing", "peers",
     "port", "restored", "restoring", "snapshots", "spare", "state", "state.damaged-N", "state.new",
-    "vote",
+    "token", "vote",
     /* its subdirectories */
     "N-N.log", "base-a", "base-b", "compact", "data.mdb", "epoch-N-after-N-last-N", "image",
     "image.source", "lock.mdb", "old", "part", "vote-a", "vote-b"};

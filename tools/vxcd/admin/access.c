@@ -108,6 +108,15 @@ static const char *cross_origin_refusal_reason(const struct access_policy *a,
     return NULL;
 }
 
+static const char *account_refusal_reason(enum vxc_account account)
+{
+    return account == VXC_ACCOUNT_OTHER
+               ? "authentication required: only the node's own account and root need no "
+                 "credentials; enter as the password a token from: vxc user add NAME --grant "
+                 "operator --token-out FILE"
+               : vxc_gateway_account_refusal(account);
+}
+
 static enum access_status decide(const struct access_policy *a,
                                  const struct access_request *request, struct access_decision *d)
 {
@@ -125,14 +134,24 @@ static enum access_status decide(const struct access_policy *a,
                    ? refuse(a, request, ACCESS_FORBIDDEN, NULL, &d->why)
                    : ACCESS_FORBIDDEN;
     }
+    const bool needs_no_credentials = allows_anonymous && is_anonymous(request, kind);
+    const char *account_refusal =
+        needs_no_credentials && request->required_level >= ACCESS_OPERATOR
+            ? account_refusal_reason(vxc_account_of_peer(a->account_check, request->socket, false))
+            : NULL;
+
     if (request->required_level == ACCESS_OPEN ||
-        (allows_anonymous && is_anonymous(request, kind))) {
+        (needs_no_credentials && account_refusal == NULL)) {
         d->token[0] = '\0';
         d->may_read_data = !a->protects_data;
         return ACCESS_GRANTED;
     }
     if (probe_node(a, &has_state, &d->why) != 0) {
         return ACCESS_UNDECIDED;
+    }
+    if (account_refusal != NULL) {
+        (void)vxc_error_set(&d->why, VXC_EDENIED, "%s", account_refusal);
+        return refuse(a, request, ACCESS_UNAUTHENTICATED, NULL, &d->why);
     }
     if (request->authorization_count > 0 &&
         (kind == CREDENTIALS_MALFORMED || kind == CREDENTIALS_UNSUPPORTED)) {

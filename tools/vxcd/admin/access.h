@@ -1,9 +1,10 @@
 /* Authorizes requests on the admin port, independently of any HTTP or TLS library.
  *
  * Probes are open. Everything else needs a certificate or a token, except on loopback without
- * --require-auth. Even there, application data needs them if the node's client port does. Each
- * request is authenticated again, so a revocation also applies to open connections. Every refusal
- * is in the audit log.
+ * --require-auth. There, everyone may monitor, and a trusted account may use the web UI, but sees
+ * application data only if the node's client port needs no credentials either. Each request is
+ * authenticated again, so a revocation also applies to open connections. Every refusal is in the
+ * audit log.
  */
 #ifndef VXC_TOOLS_VXCD_ACCESS_H
 #define VXC_TOOLS_VXCD_ACCESS_H
@@ -30,13 +31,15 @@ enum access_status {
 
 struct access_policy {
     struct vxc_node *node; /* borrowed */
-    bool allows_anonymous; /* anonymous requests have operator permission */
-    bool protects_data;    /* ACCESS_DATA needs credentials even if allows_anonymous */
+    bool allows_anonymous; /* loopback without --require-auth */
+    enum vxc_account_check account_check;
+    bool protects_data; /* ACCESS_DATA needs credentials even if allows_anonymous */
 };
 
 /* All borrowed. */
 struct access_request {
     enum access_level required_level;
+    int socket;
     const char *path;
     const char *address;       /* of the peer, "HOST:PORT" */
     const char *host;          /* Host header, or NULL */

@@ -313,6 +313,7 @@ static unsigned check_access(struct admin *a, const struct request *request,
 {
     struct eviction_entry *entry = connection_eviction_entry(request->connection);
     struct access_request auth_request = {.required_level = route->need,
+                                          .socket = connection_socket(request->connection),
                                           .path = request->path,
                                           .address = eviction_entry_peer_address(entry),
                                           .host = request_header(request, "Host"),
@@ -379,10 +380,12 @@ int admin_start(struct vxc_node *node, const struct vxc_config *config, struct a
     a = vxc_calloc(1, sizeof *a);
     if (a != NULL) {
         a->node = node;
-        a->access = (struct access_policy){.node = node,
-                                           .allows_anonymous =
-                                               listen_is_local(address) && !config->require_auth,
-                                           .protects_data = vxc_node_refuses_anonymous(node)};
+        a->access = (struct access_policy){
+            .node = node,
+            .allows_anonymous = listen_is_local(address) && !config->require_auth,
+            .account_check = vxc_node_checks_accounts(node) ? vxc_account_choose_check(fd)
+                                                            : VXC_ACCOUNT_CHECK_OFF,
+            .protects_data = vxc_node_refuses_anonymous(node)};
     }
     if (a != NULL && !listen_is_local(address)) {
         rv = https_create(config->tls, &a->https, err);

@@ -332,6 +332,11 @@ size_t connection_request_size(const struct connection *c)
     return c->request_size;
 }
 
+int connection_socket(const struct connection *c)
+{
+    return bufferevent_getfd(c->stream);
+}
+
 struct eviction_entry *connection_eviction_entry(const struct connection *c)
 {
     return c->eviction_entry;

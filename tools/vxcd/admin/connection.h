@@ -45,6 +45,7 @@ void connection_pause_until_reply_sent(struct connection *c, struct evhttp_reque
                                        bool closes);
 
 size_t connection_request_size(const struct connection *c); /* bytes of the current request */
+int connection_socket(const struct connection *c);
 struct eviction_entry *connection_eviction_entry(const struct connection *c);
 struct ssl_st *connection_tls(const struct connection *c); /* NULL = plaintext */
 

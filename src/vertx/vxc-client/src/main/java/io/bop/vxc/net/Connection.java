@@ -444,7 +444,8 @@ public final class Connection {
      * @throws VxcException EDENIED: the link must not carry it
      */
     static byte[] token(Credentials credentials, Link link) {
-        byte[] token = credentials.token();
+        byte[] own = credentials.token();
+        byte[] token = own != null ? own : link.localToken();
         if (token != null && !link.isPrivate()) {
             throw VxcException.failed(VxcError.EDENIED,
                     "cannot send a token in plaintext to a remote host: set the tls option");

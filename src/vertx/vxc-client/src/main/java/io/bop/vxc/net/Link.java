@@ -52,6 +52,11 @@ public interface Link extends Closeable {
         return false;
     }
 
+    /** Returns the token that this server expects of a client without one of its own, or {@code null}. */
+    default byte[] localToken() {
+        return null;
+    }
+
     SocketAddress localAddress() throws IOException;
 
     /**

@@ -8,9 +8,21 @@ import java.nio.ByteBuffer;
 import java.nio.channels.SelectableChannel;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
+import java.util.function.Supplier;
 
 /** A transport for plaintext TCP. */
 public final class TcpTransport implements Transport {
+    private final Supplier<byte[]> localToken;
+
+    public TcpTransport() {
+        this(() -> null);
+    }
+
+    /** @param localToken see {@link Link#localToken} */
+    public TcpTransport(Supplier<byte[]> localToken) {
+        this.localToken = localToken;
+    }
+
     @Override
     public Link open(InetSocketAddress address, String host) throws IOException {
         SocketChannel channel = SocketChannel.open();
@@ -25,7 +37,7 @@ public final class TcpTransport implements Transport {
         }
     }
 
-    private static final class TcpLink implements Link {
+    private final class TcpLink implements Link {
         private final SocketChannel channel;
 
         TcpLink(SocketChannel channel) {
@@ -63,6 +75,11 @@ public final class TcpTransport implements Transport {
         @Override
         public boolean isPrivate() {
             return channel.socket().getInetAddress().isLoopbackAddress();
+        }
+
+        @Override
+        public byte[] localToken() {
+            return localToken.get();
         }
 
         @Override

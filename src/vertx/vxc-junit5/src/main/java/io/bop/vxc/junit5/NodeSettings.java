@@ -63,13 +63,14 @@ final class NodeSettings {
      *
      * @throws ExtensionConfigurationException if the test has set one of these keys
      */
-    JsonObject isolate(JsonObject config, String endpoint) {
+    JsonObject isolate(JsonObject config, String endpoint, String tokenFile) {
         JsonObject fixed = new JsonObject()
                 .put("endpoints", endpoint)
                 .put("onlyGivenEndpoints", true)
                 .put("namespace", namespace)
+                .put("token", tokenFile)
                 .put("clusterHost", "127.0.0.1");
-        for (String key : new String[] {"server", "clusterPublicHost", "tls", "token", "trustStore",
+        for (String key : new String[] {"server", "clusterPublicHost", "tls", "trustStore",
             "trustStorePasswordFile", "keyStore", "keyStorePasswordFile"}) {
             fixed.putNull(key);
         }

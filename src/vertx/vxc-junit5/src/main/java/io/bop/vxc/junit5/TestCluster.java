@@ -118,7 +118,8 @@ public final class TestCluster {
         customizer.customize(index, options, config);
         Proxy network = new Proxy(server::endpoint);
         try {
-            return new TestNode(this, index, network, options, settings.isolate(config, network.endpoint()));
+            return new TestNode(this, index, network, options,
+                    settings.isolate(config, network.endpoint(), server.tokenFile()));
         } catch (RuntimeException | Error e) {
             network.close();
             throw e;
@@ -142,7 +143,7 @@ public final class TestCluster {
             if (ownNetwork == null) {
                 ownNetwork = new Proxy(server::endpoint);
             }
-            return settings.isolate(settings.annotated(), ownNetwork.endpoint());
+            return settings.isolate(settings.annotated(), ownNetwork.endpoint(), server.tokenFile());
         }
     }
 

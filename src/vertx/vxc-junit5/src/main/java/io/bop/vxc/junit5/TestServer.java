@@ -29,6 +29,11 @@ final class TestServer {
         return process.endpoint();
     }
 
+    /** Returns null if the server needs no token. */
+    String tokenFile() {
+        return process.tokenFile();
+    }
+
     /** Returns a directory that is deleted with the server's, also if this JVM is killed. */
     Path temporaryDirectory() {
         return process.temporaryDirectory();

@@ -166,6 +166,7 @@ public final class ManagedServer {
             return tcp;
         }
         Endpoint given = Endpoint.parse(endpoints).get(0);
+        Transport own = new TcpTransport(() -> NodeFiles.token(directory));
         return (address, host) -> {
             if (address.getPort() != given.port || !host.equals(given.host)) {
                 return tcp.open(address, host); // another member of a cluster that server.arguments has set up
@@ -174,7 +175,7 @@ public final class ManagedServer {
             if (now == null) {
                 throw new IOException("the vxcd for " + directory + " is not running");
             }
-            return tcp.open(new InetSocketAddress(address.getAddress(), now.port), host);
+            return own.open(new InetSocketAddress(address.getAddress(), now.port), host);
         };
     }
 

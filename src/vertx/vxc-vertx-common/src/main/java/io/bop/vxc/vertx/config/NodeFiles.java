@@ -107,6 +107,17 @@ final class NodeFiles {
         }
     }
 
+    /** Exists only where the node cannot tell the account of a connection. Thread-safe. */
+    static Path tokenFile(Path data) {
+        return data.resolve("token");
+    }
+
+    /** The contents of {@link #tokenFile}, or null. Thread-safe. */
+    static byte[] token(Path data) {
+        String token = read(tokenFile(data), 0);
+        return token.isEmpty() ? null : token.getBytes(ISO_8859_1);
+    }
+
     private Path descriptorOf(Path file) {
         try (DirectoryStream<Path> all = Files.newDirectoryStream(Paths.get("/proc/" + pid() + "/fd"))) {
             for (Path each : all) {

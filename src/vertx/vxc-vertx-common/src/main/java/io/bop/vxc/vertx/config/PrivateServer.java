@@ -3,6 +3,7 @@ package io.bop.vxc.vertx.config;
 import io.bop.vxc.VxcOptions;
 import io.bop.vxc.core.Endpoint;
 import io.vertx.core.json.JsonObject;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -63,6 +64,12 @@ public final class PrivateServer implements AutoCloseable {
     public VxcOptions clientOptions() {
         String endpoint = server.endpoint();
         return new VxcOptions(endpoint).onlyGivenEndpoints().transport(server.transport(endpoint));
+    }
+
+    /** Returns the token file that a client without {@link #clientOptions} needs, or {@code null} if it needs none. */
+    public String tokenFile() {
+        Path file = NodeFiles.tokenFile(server.directory());
+        return Files.exists(file) ? file.toString() : null;
     }
 
     /** Returns the directory that is deleted with the server. The caller may add its own files. */
