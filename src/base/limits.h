@@ -399,6 +399,9 @@ constexpr unsigned VXC_TIME_RECORD_SPAN_MS = 900;
 /* ms subtracted from the saved cluster time when it is applied to a later entry, which may have
  * arrived late; a crash can lose as much cluster time */
 constexpr unsigned VXC_TIME_RECORD_SLACK_MS = 100;
+/* ms of downtime across a reboot that count toward TTLs. A longer gap is more likely a clock that
+ * was never set, and counting it would delete every entry that has a TTL. */
+constexpr uint64_t VXC_REBOOT_DOWNTIME_MS_MAX = UINT64_C(30) * 24 * 3600 * 1000;
 /* ms between the empty entries of an idle primary while a deadline is pending. The maximum is the
  * running time that a reboot can forget; each entry costs a flush of the log. */
 constexpr unsigned VXC_TICK_MS_MAX = 2000;

@@ -104,7 +104,7 @@ struct vxc_time_options cluster_time_options(struct node *node)
 {
     struct vxc_time_options options = {
         .trust_wall_clock =
-            node->world->sites == NULL && (node->world->seed + node->id + node->life) % 3 == 0,
+            node->world->sites == NULL && (node->world->seed + node->id + node->life) % 3 != 0,
         .record = node->record,
         .data = node,
         .store = store_record,

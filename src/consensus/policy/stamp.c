@@ -27,7 +27,10 @@ static uint64_t elapsed_ms(const struct vxc_clock_reading *then,
     const uint64_t wall_ms = vxc_sub_saturating(now->wall_us, then->wall_us) / US_PER_MS;
 
     if (!is_same_boot(then, now)) {
-        return trust_wall_clock || VXC_PLANTED(time_wall_clock_always_trusted) ? wall_ms : 0;
+        return (trust_wall_clock || VXC_PLANTED(time_wall_clock_always_trusted)) &&
+                       wall_ms <= VXC_REBOOT_DOWNTIME_MS_MAX
+                   ? wall_ms
+                   : 0;
     }
     /* Clones of a running virtual machine share a boot id, but not a boot clock. */
     return vxc_min_u64(wall_ms, vxc_sub_saturating(now->boot_ns, then->boot_ns) / NS_PER_MS);

@@ -66,8 +66,8 @@ bool vxc_time_record_is_valid_for(const struct vxc_time_record *record,
                                   const struct vxc_stamped_entry *last);
 
 /* Cluster time at `now` for a log whose last command entry is `last`: that entry's stamp, unless
- * the record proves more. Only with trust_wall_clock does a record of another boot prove anything.
- */
+ * the record proves more. A record of another boot counts only with trust_wall_clock, and only up
+ * to VXC_REBOOT_DOWNTIME_MS_MAX. */
 uint64_t vxc_time_record_resumed_time_ms(const struct vxc_time_record *record,
                                          const struct vxc_stamped_entry *last,
                                          const struct vxc_clock_reading *now,

@@ -62,25 +62,29 @@ vxc -q snapshot save "$work/snapshot" >/dev/null
 saved_ms=$(status_value cluster_time_ms)
 node_stop
 fake_reboot $((2 * HOUR_S))
-node_start "$work/data"
-equal 'a reboot does not count by default' 1 "$(vxc map size long)"
+node_start "$work/data" --trust-wall-clock=false
+equal 'a reboot does not count without trust-wall-clock' 1 "$(vxc map size long)"
 node_kill
-node_start "$work/data" --trust-wall-clock
-equal 'nor when the option is set afterward' 1 "$(vxc map size long)"
+node_start "$work/data"
+equal 'nor when the option is removed afterward' 1 "$(vxc map size long)"
 node_kill
 fake_reboot $((-2 * HOUR_S))
-node_start "$work/data" --trust-wall-clock
+node_start "$work/data"
 equal 'a wall clock that went backward expires nothing' 1 "$(vxc map size long)"
+node_stop
+fake_reboot $((31 * 24 * HOUR_S))
+node_start "$work/data"
+equal 'nor does one that is implausibly far ahead' 1 "$(vxc map size long)"
 node_stop
 fake_reboot $((2 * HOUR_S))
 cp "$work/data/clock" "$work/old-clock"
-VERTX_CLUSTER_TRUST_WALL_CLOCK=true node_start "$work/data"
-equal 'with the option, a reboot counts' 0 "$(vxc map size long)"
+node_start "$work/data"
+equal 'by default, a reboot counts' 0 "$(vxc map size long)"
 node_stop
 
 vxc -q snapshot restore "$work/snapshot" --data "$work/restored" >/dev/null 2>&1
 cp "$work/old-clock" "$work/restored/clock"
-node_start "$work/restored" --trust-wall-clock
+node_start "$work/restored"
 equal 'a restore continues with the time that remained' 1 "$(vxc map size long)"
 node_stop
 
@@ -97,10 +101,10 @@ for id in 1 2 3; do
     vxc -q snapshot restore "$work/snapshot" --data "$work/$id" --node-id "$id" --initial-cluster "$initial" \
         >/dev/null 2>&1 || give_up "member $id is restored"
 done
-member_start 3 --trust-wall-clock # its log is the most recent, so it is elected
+member_start 3 # its log is the most recent, so it is elected
 wait_until "$hang_seconds" has_passed $(($(now_ms) + TTL_MS))
 quorum_ms=$(now_ms)
-member_start 2 --trust-wall-clock
+member_start 2
 equal 'a restored cluster has the entry' 1 "$(vxc map size long)"
 counted_ms=$(($(member_value 3 cluster_time_ms) - saved_ms))
 check 'and does not count the wait for its first quorum' test "$counted_ms" -le $(($(now_ms) - quorum_ms))

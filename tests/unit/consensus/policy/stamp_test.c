@@ -73,7 +73,7 @@ static void downtime_across_a_reboot_counts_only_with_a_trusted_wall_clock(void 
     assert_int_equal(counted_ms(later(2, DOWN_MS, DOWN_MS), false), 0);
     assert_int_equal(counted_ms(later(2, DOWN_MS, YEAR_MS), false), 0);
     assert_int_equal(counted_ms(later(2, 0, DOWN_MS), true), DOWN_MS);
-    assert_int_equal(counted_ms(later(2, 0, 100 * YEAR_MS), true), 100 * YEAR_MS);
+    assert_int_equal(counted_ms(later(2, 0, YEAR_MS), true), 0);
     assert_int_equal(counted_ms(later(2, DOWN_MS, -YEAR_MS), true), 0);
 }
 

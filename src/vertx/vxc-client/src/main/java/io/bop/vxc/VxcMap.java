@@ -11,7 +11,7 @@ import java.util.concurrent.CompletionStage;
 /**
  * A replicated map from byte arrays to byte arrays, ordered by key. The first write creates it, and a map that does not
  * exist reads as empty. Values are compared byte by byte. TTLs are in milliseconds and must be positive; an entry may
- * expire slightly late, but never early. See {@link Handle} for how calls complete.
+ * expire slightly late. See {@link Handle} for how calls complete.
  */
 public final class VxcMap extends DataHandle<VxcMap> {
     VxcMap(VxcClient client, byte[] name, CallMode mode) {

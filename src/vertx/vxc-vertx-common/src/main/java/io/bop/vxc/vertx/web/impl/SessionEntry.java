@@ -22,7 +22,7 @@ import java.util.Map;
  * therefore <i>holds</i> an entry that is older than half its timeout, by restarting its TTL. A read alone must not
  * keep a session alive, so a held entry is not held again, and later reads ignore it once it would have expired.
  *
- * <p>The TTL alone does not end a session, because it excludes the time before a restore and during a reboot.
+ * <p>The TTL alone does not end a session, because it excludes the time between a snapshot and its restore.
  */
 final class SessionEntry {
     private static final byte[] TYPE = "k:io.vertx.ext.web.sstore.impl.SharedDataSessionImpl\0".getBytes(UTF_8);
