@@ -3,7 +3,8 @@
  * A cluster has an id once its first primary has committed a bootstrap entry, and from then on the
  * id alone decides. Before that, a founder has only entry 1, which it wrote itself. Raft assumes
  * that entries with the same index and term are equal, so founders compare entry 1 in the
- * handshake. Addresses are not part of it.
+ * handshake. Addresses are not part of it. A founder is elected only while all others are connected
+ * and empty, as with discovery: an absent one may hold the data that the others have lost.
  *
  * An authenticated peer that disagrees causes a conflict. Both sides refuse the connection and
  * report it. A founder that conflicts with an existing cluster stops. Founders that conflict with
@@ -323,9 +324,36 @@ int vxc_cluster_check_founders(struct vxc_cluster *c, const struct peer_identity
 
 /* ---- elections ---- */
 
+static bool has_confirmed_empty(const struct vxc_cluster *c, uint64_t id)
+{
+    for (const struct link *link = c->links; link != NULL; link = link->next) {
+        if (link->state == LINK_OPEN && !link->outgoing && link->other.id == id) {
+            return !link->other.has_cluster_id && link->other.last_index <= 1;
+        }
+    }
+    return false;
+}
+
+static bool awaits_founder(struct vxc_cluster *c)
+{
+    for (uint32_t i = 0; i < c->member_count; i++) {
+        const uint64_t id = c->members[i].id;
+
+        if (id == c->node_id || has_confirmed_empty(c, id)) {
+            continue;
+        }
+        if (c->awaited_founder != id) {
+            c->awaited_founder = id;
+            vxc_logger_event(c->logger, VXC_LOGGED_FOUNDER_AWAITED, "member=%" PRIu64, id);
+        }
+        return true;
+    }
+    return false;
+}
+
 bool vxc_link_must_drop_vote_message(const struct link *link, uint16_t kind)
 {
-    const struct vxc_cluster *c = link->cluster;
+    struct vxc_cluster *c = link->cluster;
     /* Do not vote just after the start: these founders may be a wiped site of an existing cluster,
      * whose other members are about to connect. */
     const bool is_listening =
@@ -341,5 +369,6 @@ bool vxc_link_must_drop_vote_message(const struct link *link, uint16_t kind)
     }
     /* Empty nodes must not outvote a member that has the data, such as the only restored one. */
     vxc_replica_status(c->replica, &status);
-    return must_not_found || (status.last_index <= 1 && cluster_id_of_peers(c) != NULL);
+    return must_not_found ||
+           (status.last_index <= 1 && (cluster_id_of_peers(c) != NULL || awaits_founder(c)));
 }

@@ -173,6 +173,7 @@ struct vxc_cluster {
     uint8_t pinned_id[VXC_CLUSTER_ID_SIZE];
     bool id_shared; /* the cluster id was sent to peers that connected before it existed */
     struct vxc_configuration founders; /* count 0 = not known */
+    uint64_t awaited_founder;          /* the one that was last logged as missing */
     struct cluster_conflict conflicts[VXC_CONFIGURATION_MEMBERS_MAX];
     uint32_t conflict_count;
 

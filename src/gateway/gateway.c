@@ -344,6 +344,21 @@ static void on_peer_frame(struct vxc_caller *caller, const struct vxc_frame *fra
     return rv == 0 && vxc_caller_namespace(caller) == VXC_NAMESPACE_NONE ? VXC_ENOTPRIMARY : rv;
 }
 
+/* While service is withheld, vxc can still read and export the data. Only the node's own components
+ * can write it, and a session cannot be opened or resumed, because it may hold a lock. */
+static bool is_withheld(const struct vxc_caller *caller, const struct vxc_message_schema *schema)
+{
+    const char *reason = caller->gateway->options.withheld;
+
+    if (reason == NULL || reason[0] == '\0' || vxc_conn_source(caller->conn) != NULL) {
+        return false;
+    }
+    return schema->permission == VXC_LEVEL_BIT(VXC_LEVEL_WRITE) ||
+           schema->kind == VXC_KIND_SESSION_OPEN || schema->kind == VXC_KIND_SESSION_RESUME ||
+           (schema->permission == VXC_LEVEL_BIT(VXC_LEVEL_READ) &&
+            !vxc_is_operator_tool(vxc_slice(caller->stats.client.data, caller->stats.name_size)));
+}
+
 void vxc_gateway_on_frame(void *data, struct vxc_conn *conn, const struct vxc_frame *frame)
 {
     struct vxc_gateway *g = data;
@@ -406,6 +421,8 @@ void vxc_gateway_on_frame(void *data, struct vxc_conn *conn, const struct vxc_fr
                 !vxc_permissions_allow_or_refuse(caller, frame, &m, schema)) ||
                (caller->slot.is_excess && !vxc_connection_slot_admit_excess(caller, frame, &m))) {
         return;
+    } else if (is_withheld(caller, schema)) {
+        vxc_pending_refuse_frame(caller, frame, VXC_EBUSY, g->options.withheld);
     } else if (vxc_read_dispatch(caller, frame, &m)) {
         return;
     } else if ((rv = check_may_write(caller, kind)) != 0) {

@@ -91,6 +91,8 @@ struct vxc_gateway_options {
     const char *local_token;   /* stands for a trusted account; NULL or "" = none; borrowed */
     bool require_auth;         /* `client_name` has no implicit write access */
     const char *peers_refusal; /* why members cannot be added; NULL = they can */
+    /* why only operators are served; NULL or "" = everyone is; borrowed, and may change */
+    const char *withheld;
     /* The site that a member reports, which may not be recorded yet. NULL = use the recorded
      * one. */
     const char *(*site_of)(void *data, uint64_t node_id);

@@ -566,6 +566,8 @@ bool vxc_permissions_may_see_session(const struct vxc_caller *caller, uint64_t n
 
 /* ---- guest.c ---- */
 
+/* Whether the client name of a hello is that of vxc. Any client can claim it. */
+bool vxc_is_operator_tool(struct vxc_slice client_name);
 /* Whether a guest's frame is served despite the connection limit. If not, refuses it. */
 bool vxc_guest_admit(struct vxc_caller *caller, const struct vxc_frame *frame);
 

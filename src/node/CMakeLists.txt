@@ -12,8 +12,8 @@ vxc_layer(node
         diagnosis/status.c diagnosis/topology.c
         health/capacity.c health/health.c health/members.c health/paging.c health/sample.c health/sites.c
         lifecycle/address_wait.c lifecycle/candidate.c lifecycle/discover.c lifecycle/drive.c lifecycle/founding.c
-        lifecycle/install.c lifecycle/installer.c lifecycle/invariant.c lifecycle/start.c lifecycle/state.c
-        lifecycle/stop.c
+        lifecycle/growth.c lifecycle/install.c lifecycle/installer.c lifecycle/invariant.c lifecycle/start.c
+        lifecycle/state.c lifecycle/stop.c
         local/call.c local/connection.c local/http_visitor.c local/local_client.c local/mailbox.c
         monitor/checks.c monitor/metrics.c monitor/metrics_limits.c monitor/metrics_process.c monitor/metrics_sites.c
         monitor/metrics_text.c monitor/monitor.c monitor/stats.c monitor/status.c monitor/status_probe.c

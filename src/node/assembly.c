@@ -115,6 +115,7 @@ int vxc_node_create_gateway(struct vxc_node *n, struct vxc_error *err)
         .refuses_anonymous = vxc_node_refuses_anonymous(n),
         .local_token = n->access.token,
         .require_auth = n->options.require_auth,
+        .withheld = n->growth.withheld,
         .budget = &n->budget,
     };
 

@@ -31,6 +31,7 @@
 #include "node/data/identity.h"
 #include "node/lifecycle/discover.h"
 #include "node/lifecycle/founding.h"
+#include "node/lifecycle/growth.h"
 #include "node/lifecycle/installer.h"
 #include "node/lifecycle/state.h"
 #include "node/local/mailbox.h"
@@ -72,6 +73,7 @@ struct vxc_node {
     _Atomic enum vxc_lifecycle_state state; /* any thread may read it; see vxc_node_enter_state() */
     struct vxc_startup_progress start;
     struct vxc_founding_inputs founding;
+    struct vxc_growth growth;
     struct vxc_candidate *candidate; /* in VXC_STATE_DISCOVERING */
     struct vxc_installer installer;
     struct vxc_corruption_report corruption_report;

@@ -154,7 +154,8 @@ static bool has_address(const struct vxc_enrollment_context *e, uint64_t id, con
 static void promote(const struct vxc_enrollment_context *e, const struct membership_scan *s)
 {
     /* If this fails, the standby's next request retries it. */
-    if (e->expect != 0 && vxc_replica_has_voter_vacancy_for(e->replica, s->id) &&
+    if (e->expect != 0 && (!e->awaits_majority || s->count > e->expect / 2) &&
+        vxc_replica_has_voter_vacancy_for(e->replica, s->id) &&
         vxc_replica_promote(e->replica, s->id, NULL, NULL) == 0) {
         vxc_logger_event(e->logger, VXC_LOGGED_MEMBER_DISCOVERED,
                          "member=%" PRIu64 " role=voter address=%s", s->id,

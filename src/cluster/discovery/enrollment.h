@@ -22,8 +22,9 @@ struct vxc_enrollment_context {
     struct vxc_fsm *fsm;         /* borrowed */
     const struct vxc_logger *logger;
     uint64_t node_id;
-    uint32_t expect;     /* 0 = this node has no --discover and adds no members */
-    uint32_t silence_ms; /* a member silent this long is unreachable */
+    uint32_t expect;      /* 0 = this node has no --discover and adds no members */
+    bool awaits_majority; /* of `expect`; no standby is promoted until the members are one */
+    uint32_t silence_ms;  /* a member silent this long is unreachable */
     void *data;
     const char *(*address_of)(void *data, uint64_t node_id); /* "" = not known */
 };

@@ -4,12 +4,11 @@
  */
 #include "gateway/internal.h"
 
-#include <string.h>
-
-static bool has_client_name(const struct vxc_msg_hello *hello, const char *name)
+bool vxc_is_operator_tool(struct vxc_slice client_name)
 {
-    return hello->client_name.size == strlen(name) &&
-           memcmp(hello->client_name.data, name, hello->client_name.size) == 0;
+    return vxc_slice_equal(client_name, vxc_slice_of_string("vxc")) ||
+           vxc_slice_equal(client_name, vxc_slice_of_string("vxc status")) ||
+           vxc_slice_equal(client_name, vxc_slice_of_string("vxc top"));
 }
 
 static bool is_operator_hello(const struct vxc_frame *frame)
@@ -18,8 +17,7 @@ static bool is_operator_hello(const struct vxc_frame *frame)
 
     return frame->kind == VXC_KIND_HELLO &&
            vxc_message_decode(frame->kind, frame->payload, &m) == 0 &&
-           (has_client_name(&m.hello, "vxc") || has_client_name(&m.hello, "vxc status") ||
-            has_client_name(&m.hello, "vxc top"));
+           vxc_is_operator_tool(m.hello.client_name);
 }
 
 bool vxc_guest_admit(struct vxc_caller *caller, const struct vxc_frame *frame)

@@ -70,7 +70,7 @@ uint16_t vxc_identity_read_port(const struct vxc_identity *identity); /* 0 = unk
 void vxc_identity_write_peers(const struct vxc_identity *identity, const char *peers);
 void vxc_identity_read_peers(const struct vxc_identity *identity, char *peers, size_t size);
 
-/* When the node founded a single-node cluster; 0 = never, or irrelevant now. */
+/* When the node founded a single-node cluster; 0 = never, or that has had another voter since. */
 void vxc_identity_write_founded_alone_at(const struct vxc_identity *identity, uint64_t founded_s);
 uint64_t vxc_identity_read_founded_alone_at(const struct vxc_identity *identity);
 

@@ -11,6 +11,13 @@ static bool primary_unknown(const struct vxc_rule_input *s, struct vxc_finding *
            SET(f->cause, "no known primary: writes are rejected");
 }
 
+static bool awaits_majority(const struct vxc_rule_input *s, struct vxc_finding *f)
+{
+    return s->status->awaits_majority &&
+           SET(f->cause, "the cluster began as a single node, and serves no application until a "
+                         "majority of --expect has joined it");
+}
+
 static bool repairing(const struct vxc_rule_input *s, struct vxc_finding *f)
 {
     return s->status->is_repairing &&
@@ -335,6 +342,10 @@ static bool discover_option_finds_no_member(const struct vxc_rule_input *s, stru
 const struct vxc_rule vxc_node_rules[] = {
     {"primary_unknown", "primary", "primary", VXC_CRITICAL, VXC_PER_NODE, UNREADY, primary_unknown,
      "no known primary", "check its connection to the other members", "vxc member list"},
+    {"majority_awaited", "primary", "primary", VXC_CRITICAL, VXC_PER_NODE, UNREADY, awaits_majority,
+     "waiting for more members",
+     "start the other nodes with empty data directories, or set --cluster-id; see",
+     "vxc status -v"},
     {"repairing", "caught_up", "members", VXC_CRITICAL, VXC_PER_NODE, UNREADY, repairing,
      "repairing its state", "it serves clients again afterwards; follow its progress", "vxc top"},
     {"apply_backlog", "caught_up", "members", VXC_CRITICAL, VXC_PER_NODE, UNREADY, apply_backlog,

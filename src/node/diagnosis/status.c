@@ -187,6 +187,7 @@ void vxc_status_parse(struct vxc_slice json, struct vxc_status *s)
         .is_primary = vxc_json_member_is(json, "role", "\"primary\""),
         .is_repairing = vxc_json_member_is(json, "role", "\"repairing\""),
         .catching_up = read_bool(json, "catching_up"),
+        .awaits_majority = read_bool(json, "awaits_majority"),
         .cluster_conflicts = read_number_or_unknown(json, "cluster_conflicts"),
         .clock_ms = read_number_or_unknown(json, "clock_ms"),
         .uptime_ms = read_number_or_unknown(json, "uptime_ms"),

@@ -48,6 +48,7 @@ struct vxc_status {
     bool catching_up;
     char version[VXC_STATUS_TEXT_SIZE / 2];
     char cluster_id[VXC_STATUS_WORD_SIZE], start_id[VXC_STATUS_WORD_SIZE]; /* "" = none yet */
+    bool awaits_majority;
     int64_t cluster_conflicts;
     char cluster_conflict[2 * VXC_STATUS_TEXT_SIZE];
     int64_t clock_ms, uptime_ms, state_format, state_format_held;

@@ -62,6 +62,7 @@ static uint64_t run_replica_turn(struct vxc_node *n)
 
     wait_ms = vxc_snapshot_jobs_turn(n->snapshots, 0);
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_turn(n->replica));
+    vxc_growth_turn(n);
     vxc_node_warn_about_auth(n);
     vxc_node_log_failover(n);
     vxc_node_log_format_migration(n);

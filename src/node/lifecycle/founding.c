@@ -211,19 +211,34 @@ static bool has_always_been_single(const struct vxc_founding_inputs *f)
 
 /* ---- the plan ---- */
 
+static bool has_other_voter(const struct vxc_founding_inputs *f)
+{
+    return f->stored.members.count > 1 &&
+           !vxc_configuration_sole_voter(&f->stored.members, f->options->node_id);
+}
+
+static bool must_await_majority(const struct vxc_founding_inputs *f)
+{
+    const bool began_alone = f->founded_s != 0 || has_always_been_single(f);
+
+    return f->options->expect > 1 && began_alone && f->restored_index == 0 &&
+           !has_cluster_id_option(f) &&
+           vxc_configuration_sole_voter(&f->stored.members, f->options->node_id);
+}
+
 static void plan_new_single_node_probation(const struct vxc_founding_inputs *f, uint64_t now_s,
                                            struct vxc_founding_plan *plan)
 {
     const struct vxc_config *o = f->options;
 
-    plan->founded_s = f->stored.members.count > 1                    ? 0
+    plan->founded_s = has_other_voter(f)                             ? 0
                       : f->stored.is_empty && !options_name_peers(f) ? now_s
                                                                      : f->founded_s;
     /* A clock that was set back does not end the probation. */
     const uint64_t age_s = now_s > plan->founded_s ? now_s - plan->founded_s : 0;
 
     if (plan->founded_s == 0 || age_s >= VXC_PROBATION_S || options_name_peers(f) ||
-        f->knows_peers || o->host == NULL) {
+        f->knows_peers || f->stored.members.count > 1 || o->host == NULL) {
         return;
     }
     plan->probation_s = VXC_PROBATION_S - age_s;
@@ -260,6 +275,7 @@ int vxc_founding_decide(const struct vxc_founding_inputs *f, uint64_t now_s,
                              o->data);
     }
     plan_new_single_node_probation(f, now_s, plan);
+    plan->awaits_majority = must_await_majority(f);
     rv = check_options_match_stored_members(f, plan, err);
     return rv != 0                ? rv
            : plan->awaits_cluster ? check_cluster_id_is_obtainable(f, err)

@@ -12,6 +12,10 @@
  *   - exits on such a contact until it is VXC_PROBATION_S old or has another member.
  *
  * After that, a peer that remembers another cluster cannot stop it.
+ *
+ * Growth. Several nodes that began alone can later be given the same --discover and --expect. Each
+ * then waits for a majority of --expect before it serves applications, and at most one can get it.
+ * --cluster-id shows that the operator has chosen this cluster, and ends the wait.
  */
 #ifndef VXC_NODE_LIFECYCLE_FOUNDING_H
 #define VXC_NODE_LIFECYCLE_FOUNDING_H
@@ -33,9 +37,10 @@ struct vxc_founding_inputs {
 };
 
 struct vxc_founding_plan {
-    bool ignores_spec;   /* the stored membership takes precedence over `spec` */
-    bool awaits_cluster; /* the node has no data yet from the cluster in --cluster-id */
-    bool awaits_peers;   /* the node listens for peers before it serves */
+    bool ignores_spec;    /* the stored membership takes precedence over `spec` */
+    bool awaits_cluster;  /* the node has no data yet from the cluster in --cluster-id */
+    bool awaits_peers;    /* the node listens for peers before it serves */
+    bool awaits_majority; /* of --expect, before it serves applications */
     /* remaining seconds in which the new single node stops if a cluster that lists it as a member
      * contacts it; 0 = none */
     uint64_t probation_s;

@@ -39,6 +39,7 @@ static bool is_stop_requested(const struct vxc_node *n)
         return rv;
     }
     vxc_node_attach_replica(n);
+    vxc_growth_start(n);
     vxc_cluster_set_provisional_until(n->cluster, n->start.plan.probation_s == 0
                                                       ? 0
                                                       : vxc_clock_ms(n->clock) +

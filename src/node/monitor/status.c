@@ -170,6 +170,7 @@ static void put_conflicts(struct writer *w, const struct vxc_node *n)
     boolean(w, "cluster_id_pinned", n->options.cluster_id[0] != '\0');
     number(w, "expected_voters", n->options.expect); /* 0 without --discover */
     boolean(w, "discover_misses_cluster", n->discover_misses_cluster);
+    boolean(w, "awaits_majority", vxc_growth_awaits_majority(&n->growth));
     number(w, "cluster_conflicts", vxc_cluster_conflicting_peer_count(n->cluster, &reason));
     text(w, "cluster_conflict", reason);
 }

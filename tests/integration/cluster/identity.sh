@@ -65,7 +65,7 @@ five=$(list 1 2 3 4 5)
 # Slow flushes extend the time between that election and the commit of the cluster id.
 first_primary_has_id() {
     touch "$work/slow"
-    PYTHONPATH=$repository/tests/lib python3 - "$VXC_BIN/vxcd" "$work/client" "${member_ports[@]:1:2}" <<'END'
+    PYTHONPATH=$repository/tests/lib python3 - "$VXC_BIN/vxcd" "$work/client" "${member_ports[@]:1:3}" <<'END'
 import sys, daemon, wire
 nodes = [wire.Connection(f"127.0.0.1:{port}") for port in sys.argv[3:]]
 def primaries():
@@ -74,11 +74,11 @@ def primaries():
 assert any(daemon.until(primaries, what="no primary is elected")[0].cluster_id), "the id is all zeros"
 END
 }
-for id in 1 2; do
+for id in 1 2 3; do
     LD_PRELOAD=slow_flush.so SLOW_FLUSH_MS=100 SLOW_FLUSH_WHILE=$work/slow member_start "$id" --initial-cluster "$three"
 done
 check 'the first primary reports the cluster id, which a client needs to fail over' first_primary_has_id
-wipe 1 2
+wipe 1 2 3
 
 # ---- founders with different lists, none of which has begun ----
 
@@ -176,7 +176,15 @@ done
 member_stop 3
 wipe 1 2
 for id in 1 2; do member_start "$id" --initial-cluster "$three"; done
-check 'two wiped members without a pin found a new cluster' eventually at '1 2' map put m k new
+for id in 1 2; do
+    check "wiped member $id waits for the third founder" eventually member_said 'founder_awaited .*member=3' "$id"
+done
+check 'and they serve nothing' takes_no_write '1 2'
+mv "$work/3" "$work/kept"
+member_start 3 --initial-cluster "$three"
+check 'three wiped members found a new cluster' eventually at '1 2 3' map put m k new
+wipe 3
+mv "$work/kept" "$work/3"
 admin=127.0.0.1:${member_ports[5]}
 member_start 3 --initial-cluster "$three" --admin "$admin"
 for id in 1 2 3; do

@@ -241,6 +241,7 @@ CASES = [
     ("certificate_expiring", certificate(T["CERTIFICATE_DAYS"] * DAY_S - 1)),
     ("", certificate(T["CERTIFICATE_DAYS"] * DAY_S + 3600)),
     ("format_held", Cluster().set([2], {"state_format_held": 7})),
+    ("majority_awaited", Cluster().set([1], {"awaits_majority": True})),
     ("discovery_outdated", Cluster().set([2], {"discover_misses_cluster": True})),
 ]
 

@@ -41,7 +41,7 @@ for format in 1 6; do
 done
 check 'and creates no directory' test ! -e "$work/absent"
 
-# ---- two of three founders ----
+# ---- a new cluster ----
 
 mapfile -t ports < <(free_ports 3)
 initial=''
@@ -50,13 +50,12 @@ for id in 1 2 3; do
     initial+=${initial:+,}$id=127.0.0.1:${member_ports[id]}
 done
 export VERTX_CLUSTER_ENDPOINTS=127.0.0.1:${member_ports[1]},127.0.0.1:${member_ports[2]}
-for id in 1 2; do member_start "$id" --initial-cluster "$initial"; done
-check 'a majority of the founders accepts a user as its first write' vxc user add shop --grant write:shop
+for id in 1 2 3; do member_start "$id" --initial-cluster "$initial"; done
+check 'a new cluster accepts a user as its first write' vxc user add shop --grant write:shop
 check 'and a limit' vxc limit set namespace-bytes shop 1MiB
 check 'and a lock condition' writes_under_a_lock
 vxc -q map put m k v --ttl 1h
 check 'and --keep-ttl' vxc map replace m k w --keep-ttl
-member_start 3 --initial-cluster "$initial"
-members_are_alike 'with the late founder'
+members_are_alike 'the founders'
 check 'no founder logs a migration' logs_no_migration "$work"/[123].log
 finish

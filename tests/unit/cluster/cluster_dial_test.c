@@ -184,10 +184,6 @@ static void a_member_that_stops_reading_is_disconnected_and_redialed(void **stat
     election_timeout_ms = 20000; /* so that it is not TCP whose patience ends first */
     atomic_store(&silences, 0);
     make_world(SECRET, NODES);
-    for (const time_t start_s = test_now_s(); !has_primary(); test_check_hang(start_s)) {
-        advance_clock(100); /* shortens the wait for the first election */
-        (void)poll(NULL, 0, 10);
-    }
     node = (uint64_t)primary() + 1;
     welcome(node, &deaf);
     assert_true(caller_dial(&client, world.ports[node - 1], PATIENCE_S));

@@ -102,6 +102,27 @@ static void start_members(int count)
     }
 }
 
+/* A cluster is created only while all its founders are connected and empty. */
+static void attend_founding(void)
+{
+    struct caller callers[NODES];
+
+    for (int i = 0; i < NODES; i++) {
+        struct person p = third_person((uint64_t)i + 1);
+
+        p.hello.peer_hello.last_index = 1;
+        p.hello.peer_hello.life = LIFE_OF(1);
+        assert_int_equal(enter(&callers[i], i, &p), 0);
+    }
+    for (const time_t start_s = test_now_s(); !has_primary(); test_check_hang(start_s)) {
+        advance_clock(election_timeout_ms / 200); /* shortens the wait for a slow first election */
+        (void)poll(NULL, 0, 10);
+    }
+    for (int i = 0; i < NODES; i++) {
+        caller_hang_up(&callers[i]);
+    }
+}
+
 void make_world(const char *secret, int count)
 {
     memset(&world, 0, sizeof world);
@@ -116,6 +137,9 @@ void make_world(const char *secret, int count)
     }
     world.third_fd = listen_somewhere(&world.ports[2]);
     start_members(count);
+    if (count == NODES) {
+        attend_founding();
+    }
 }
 
 void end_world(void)

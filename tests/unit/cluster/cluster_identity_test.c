@@ -202,6 +202,23 @@ static void an_empty_founder_cannot_win_against_a_member_with_data(void **state)
     assert_false(vxc_link_must_drop_vote_message(&links[1], VXC_KIND_PEER_VOTE_RESULT));
 }
 
+static void a_founder_wins_only_while_every_other_one_is_connected_and_empty(void **state)
+{
+    (void)state;
+    for (; c->member_count < 3; c->member_count++) {
+        c->members[c->member_count].id = c->member_count + 1;
+    }
+    assert_false(vxc_link_must_drop_vote_message(&links[0], VXC_KIND_PEER_VOTE_RESULT));
+    links[1].other.last_index = 2; /* it has not applied the entry with the cluster id */
+    assert_true(vxc_link_must_drop_vote_message(&links[0], VXC_KIND_PEER_VOTE_RESULT));
+    links[1].other.last_index = 1;
+    links[1].state = LINK_CLOSING;
+    assert_true(vxc_link_must_drop_vote_message(&links[0], VXC_KIND_PEER_VOTE_RESULT));
+    assert_false(vxc_link_must_drop_vote_message(&links[0], VXC_KIND_PEER_VOTE));
+    last_index = 2; /* it was restored, or the cluster has had a primary */
+    assert_false(vxc_link_must_drop_vote_message(&links[0], VXC_KIND_PEER_VOTE_RESULT));
+}
+
 static void a_node_with_a_pinned_cluster_id_votes_only_for_peers_with_that_id(void **state)
 {
     (void)state;
@@ -255,6 +272,7 @@ int main(void)
         TEST(a_refusal_by_an_anonymous_peer_stops_a_member_only_if_the_cluster_ids_match),
         TEST(identity_conflicts_are_capped_and_block_no_election_in_an_existing_cluster),
         TEST(an_empty_founder_cannot_win_against_a_member_with_data),
+        TEST(a_founder_wins_only_while_every_other_one_is_connected_and_empty),
         TEST(a_node_with_a_pinned_cluster_id_votes_only_for_peers_with_that_id),
         TEST(a_peer_link_is_closed_if_its_cluster_id_differs_from_the_nodes_or_another_links),
         TEST(without_log_entry_1_a_peers_founder_list_is_checked_against_the_member_list),
