@@ -6,8 +6,8 @@ vxc_layer(node
         config/changes.c config/check.c config/config.c config/inspect.c config/load.c config/names.c config/paths.c
         config/sources.c config/struct.c config/warnings.c
         data/clock_file.c data/corruption.c data/discard.c data/endpoint_file.c data/identity.c data/lost_writes.c
-        data/open.c data/restore.c data/save.c data/snapshot_download.c data/state_format.c data/storage_summary.c
-        data/unused.c
+        data/open.c data/restore.c data/rollback.c data/save.c data/snapshot_download.c data/state_format.c
+        data/storage_summary.c data/unused.c
         diagnosis/diagnosis.c diagnosis/rules_cluster.c diagnosis/rules_node.c diagnosis/rules_sites.c
         diagnosis/status.c diagnosis/topology.c
         health/capacity.c health/health.c health/members.c health/paging.c health/sample.c health/sites.c

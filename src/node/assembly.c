@@ -233,6 +233,7 @@ int vxc_node_start_replica(struct vxc_node *n, struct vxc_error *err)
         .data = n,
         .get_member_options = get_member_site_and_expect,
         .member_format = vxc_node_member_format,
+        .may_migrate = vxc_rollback_permits_migration,
         .on_result = on_result,
         .on_event = on_event,
         .on_role = on_role_changed,

@@ -29,6 +29,7 @@
 #include "node/data/clock_file.h"
 #include "node/data/corruption.h"
 #include "node/data/identity.h"
+#include "node/data/rollback.h"
 #include "node/lifecycle/discover.h"
 #include "node/lifecycle/founding.h"
 #include "node/lifecycle/growth.h"
@@ -150,6 +151,7 @@ struct vxc_node {
     /* the next change of the state format sets the initial one, so it is not logged as a
      * migration */
     bool awaits_first_format;
+    enum vxc_rollback_step rollback;
     uint64_t compact_logged_ms; /* when compaction progress was last logged */
     /* idle connections and expired sessions already counted by vxc_node_process_timeouts() */
     uint64_t timeouts_reported;

@@ -433,7 +433,8 @@ void vxc_replica_migrate_if_supported(struct vxc_replica *replica)
     }
     const struct vxc_command upgrade = {.op = VXC_OP_UPGRADE, .a = target_format(replica, false)};
 
-    if (upgrade.a > format) {
+    if (upgrade.a > format && (replica->options.may_migrate == NULL ||
+                               replica->options.may_migrate(replica->options.data))) {
         submit_setup(replica, &next, &upgrade, 1);
     }
 }

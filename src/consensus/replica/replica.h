@@ -108,6 +108,8 @@ struct vxc_replica_options {
     /* The highest state format that a member, which may be this node, supports and does not hold
      * back; 0 if it has not connected yet. NULL = VXC_FORMAT_LATEST for all. */
     unsigned (*member_format)(void *data, uint64_t id);
+    /* Polled on the primary while a migration is due, which false delays. May be NULL. */
+    bool (*may_migrate)(void *data);
     /* Called once for each accepted proposal. result->code is VXC_EUNKNOWN if the node lost the
      * primary role while it was in flight. Slices are borrowed during the call. */
     void (*on_result)(void *data, struct vxc_proposal *proposal, const struct vxc_result *result);

@@ -60,6 +60,7 @@ static uint64_t run_replica_turn(struct vxc_node *n)
 {
     uint64_t wait_ms;
 
+    vxc_rollback_turn(n);
     wait_ms = vxc_snapshot_jobs_turn(n->snapshots, 0);
     wait_ms = vxc_min_u64(wait_ms, vxc_replica_turn(n->replica));
     vxc_growth_turn(n);

@@ -54,6 +54,8 @@ static bool is_stop_requested(const struct vxc_node *n)
 {
     struct vxc_log_stats log;
 
+    vxc_rollback_turn(n);
+    (void)vxc_snapshot_jobs_turn(n->snapshots, 0); /* polled */
     *wait_ms = vxc_min_u64(vxc_replica_turn(n->replica), REPLAY_POLL_MS);
     if (vxc_replica_is_ready(n->replica)) {
         /* Finish the log writes now: if the program drives the node much later, a write left in
@@ -71,6 +73,10 @@ static bool is_stop_requested(const struct vxc_node *n)
     if (is_stop_requested(n) && n->start.locked_turns != 0) {
         return vxc_error_set(err, VXC_ECANCELED,
                              "%s/state: stopped while another process holds lock.mdb",
+                             n->options.data);
+    }
+    if (is_stop_requested(n) && n->rollback == VXC_ROLLBACK_SAVING) {
+        return vxc_error_set(err, VXC_ECANCELED, "%s: stopped before the state was migrated",
                              n->options.data);
     }
     vxc_log_stats(n->log, &log);
@@ -104,6 +110,7 @@ static bool is_stop_requested(const struct vxc_node *n)
         n->recovered_index = vxc_log_last_index(n->log);
         return serve(n, err);
     }
+    vxc_snapshot_jobs_set_state(n->snapshots, n->replica, n->fsm, n->store); /* data/rollback.h */
     n->start.deadline_ms = vxc_clock_now_ms() + REPLAY_FULL_MS;
     vxc_node_enter_state(n, VXC_STATE_REPLAYING);
     return 0;

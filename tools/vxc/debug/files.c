@@ -17,10 +17,10 @@ enum { DEPTH_MAX = 3, FILES_MAX = 5000 };
  * ".part". Other names are private. tests/cli/debug.bats compares this list with the source. */
 static const char *const known_names[] = {
     /* the data directory */
-    "alone", "clean", "clock", "corruption", "discarded", "discovery", "doctor.tmp", "endpoint",
-    "fenced", "incoming", "install", "lock", "log", "lost-writes", "node", "outgoing", "peers",
-    "port", "restored", "restoring", "snapshots", "spare", "state", "state.damaged-N", "state.new",
-    "token", "vote",
+    "alone", "before-migration.snap", "clean", "clock", "corruption", "discarded", "discovery",
+    "doctor.tmp", "endpoint", "fenced", "incoming", "install", "lock", "log", "lost-writes", "node",
+    "outgoing", "peers", "port", "restored", "restoring", "snapshots", "spare", "state",
+    "state.damaged-N", "state.new", "token", "vote",
     /* its subdirectories */
     "N-N.log", "base-a", "base-b", "compact", "data.mdb", "epoch-N-after-N-last-N", "image",
     "image.source", "lock.mdb", "old", "part", "vote-a", "vote-b"};
