@@ -1,5 +1,6 @@
 package io.bop.vxc.junit5;
 
+import io.bop.vxc.vertx.config.VxcConfig;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
@@ -23,7 +24,7 @@ final class NodeSettings {
                     "@VertxCluster: nodes must be at least 1, but is " + annotation.nodes());
         }
         try {
-            annotated = new JsonObject(annotation.config());
+            annotated = VxcConfig.parse("the config of @VertxCluster", annotation.config());
         } catch (DecodeException | ClassCastException e) {
             throw new ExtensionConfigurationException("@VertxCluster: config must be a JSON object, such as"
                     + " {\"timeoutMs\": 1000}, but is: " + annotation.config(), e);

@@ -28,6 +28,7 @@ final class ServerPool {
 
     /** @param parameters JUnit's configuration parameters, which include the system properties */
     ServerPool(Function<String, Optional<String>> parameters) {
+        Parameters.check();
         int processors = Runtime.getRuntime().availableProcessors();
         serversMax = parameters.apply(SERVERS_MAX).map(ServerPool::parseLimit)
                 .orElse(Math.max(DEFAULT_SERVERS_MIN, Math.min(DEFAULT_SERVERS_MAX, processors)));

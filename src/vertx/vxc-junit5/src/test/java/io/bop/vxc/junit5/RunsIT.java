@@ -229,6 +229,11 @@ class RunsIT {
         void unknownKey() {
         }
 
+        @Test
+        @VertxCluster(config = "{\"timeoutMs\": 1, \"timeoutMs\": 2}")
+        void repeatedKey() {
+        }
+
         class Inner implements NodeCustomizer {
             @Override
             public void customize(int index, VertxOptions options, JsonObject config) {
@@ -263,9 +268,16 @@ class RunsIT {
     void mistakesAreExplained() {
         Run.of(Mistakes.class, Map.of(ServerPool.SERVERS_MAX, "1")).expect(0, "nodes must be at least 1, but is 0",
                 "but is: timeoutMs=1", "but is: null", "sets \"endpoints\" itself", "sessionTimeoutMs",
-                "must be a top-level or static class", "the customizer failed");
+                "must be a top-level or static class", "the customizer failed", "the key is repeated");
         Run.of(TooEarly.class, Map.of()).expect(0, "each test has its own cluster");
         String limit = ServerPool.SERVERS_MAX + " must be a positive number";
         Run.of(Counting.class, Map.of(ServerPool.SERVERS_MAX, "0")).expect(0, limit, limit);
+        String misspelled = ServerPool.SERVERS_MAX + "s";
+        System.setProperty(misspelled, "1");
+        try {
+            Run.of(Counting.class, Map.of()).expect(0, misspelled, misspelled);
+        } finally {
+            System.clearProperty(misspelled);
+        }
     }
 }

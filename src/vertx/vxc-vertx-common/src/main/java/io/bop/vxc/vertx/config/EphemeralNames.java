@@ -22,6 +22,10 @@ final class EphemeralNames {
                 + " [\"leader\", \"runtime.*\"] or leader,runtime.*, or * for all, not " + value;
         List<String> patterns = toList(value, expected);
         patterns.forEach(NamePatterns::check);
+        patterns.stream().filter(pattern -> pattern.contains(",")).findFirst().ifPresent(list -> {
+            throw new IllegalArgumentException("\"" + list + "\" is one array item; give each name its own item, or"
+                    + " select a name that contains a comma by a prefix followed by *");
+        });
         if (patterns.size() > Limits.EPHEMERAL_PATTERNS_MAX) {
             throw new IllegalArgumentException(patterns.size() + " names exceed the limit of "
                     + Limits.EPHEMERAL_PATTERNS_MAX + "; use a prefix followed by *");

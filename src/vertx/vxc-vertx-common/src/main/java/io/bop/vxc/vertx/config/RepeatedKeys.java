@@ -2,14 +2,12 @@ package io.bop.vxc.vertx.config;
 
 import io.vertx.core.json.JsonArray;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 
 /**
- * Finds the keys that occur twice in an object of a JSON text. Vert.x silently keeps the last value, and its parser
+ * Rejects a key that occurs twice in an object of a JSON text. Vert.x silently keeps the last value, and its parser
  * reports no positions.
  */
 final class RepeatedKeys {
@@ -27,7 +25,6 @@ final class RepeatedKeys {
     private final String source;
     private final String text;
     private final Deque<Scope> scopes = new ArrayDeque<>();
-    private final List<String> warnings = new ArrayList<>();
     private String literal; // the latest string, which is a key if a colon follows
     private int line = 1;
 
@@ -37,14 +34,11 @@ final class RepeatedKeys {
     }
 
     /**
-     * Returns a message for each repetition. It omits the values, which may be secrets.
-     *
      * @param text an object that Vert.x has parsed; it may have comments
+     * @throws ConfigException at the first repetition. It omits the values, which may be secrets
      */
-    static List<String> warnings(String source, String text) {
-        RepeatedKeys keys = new RepeatedKeys(source, text);
-        keys.scan();
-        return keys.warnings;
+    static void reject(String source, String text) {
+        new RepeatedKeys(source, text).scan();
     }
 
     private void scan() {
@@ -71,8 +65,8 @@ final class RepeatedKeys {
         scope.path = scope.prefix + key;
         Integer earlier = scope.lines.put(key, line);
         if (earlier != null) {
-            warnings.add(source + ", line " + line + ": the key \"" + scope.path + "\" is repeated, so its value in"
-                    + " line " + earlier + " is ignored; merge the two or remove one");
+            throw ConfigException.ofKey(source, scope.path, "the key is repeated in lines " + earlier + " and " + line
+                    + "; merge the two or remove one");
         }
     }
 

@@ -181,20 +181,14 @@ final class Schema {
         } catch (DecodeException e) {
             throw ConfigException.ofKey(source, path, "invalid JSON: " + e.getMessage());
         }
+        if (value instanceof JsonObject && text.trim().startsWith("{")) {
+            RepeatedKeys.reject(source, text);
+        }
         for (int i = names.size() - 1; i >= 0; i--) {
             value = new JsonObject().put(names.get(i), value);
         }
         ROOT.check(source, (JsonObject) value);
         return (JsonObject) value;
-    }
-
-    /** Like {@link #parse(String, String, String)}, and adds a warning for each repeated key of a JSON object. */
-    static JsonObject parse(String source, String path, String text, List<String> warnings) {
-        JsonObject config = parse(source, path, text);
-        if (config.getValue(path) instanceof JsonObject && text.trim().startsWith("{")) {
-            warnings.addAll(RepeatedKeys.warnings(source, text));
-        }
-        return config;
     }
 
     /** Splits at dots, except within a map name. */

@@ -13,8 +13,6 @@ import java.util.stream.Stream;
 final class ServerChoice {
     /** The settings of the vxcd to start; null if there is none. */
     final ServerConfig server;
-    /** Settings that have no effect. */
-    final List<String> warnings = new ArrayList<>();
     /** The variables that contributed to the server's settings. */
     final List<String> sources = new ArrayList<>();
     /** For an application that reaches no server: how to get the bundled one, or why it has not. */
@@ -39,7 +37,7 @@ final class ServerChoice {
                 : connectionKey != null && !requested && !discovers ? "\"" + connectionKey + "\" is set, which refers"
                         + " to an existing server"
                 : null;
-        boolean starts = !disabled && (wanted.bundled() != null ? obstacle == null : requested);
+        boolean starts = obstacle == null && (wanted.bundled() != null || requested);
         if (starts && (wanted.readsVariables() || discovers)) {
             // An empty object has always asked for a throwaway server, and changes nothing else about the bundled one.
             // Forcing the portable node from outside must not make it persistent.
@@ -50,34 +48,35 @@ final class ServerChoice {
         }
         server = starts ? wanted : null;
         advice = bundled != null ? "the bundled vxcd is not started because " + obstacle
+                : requested ? "no vxcd is started because " + obstacle
                 : "with the dependency io.bop:vxc-vertx5-embedded or vxc-vertx4-embedded and no endpoints, the"
                         + " application starts its own vxcd";
         if (starts) {
-            check(endpointsSource, merge(files, given).containsKey("binary"));
-        } else if (!disabled && (requested || discovers && endpointsSource == null)) {
-            warnings.add(requested ? "\"server\" is ignored and no vxcd is started, because " + obstacle
-                    : ServerConfig.variableOf("discover") + " is ignored, because io.bop:vxc-node is not on the class"
-                            + " path and \"server\" is not set");
+            check(merge(files, given).containsKey("binary"));
+        } else if (discovers && obstacle == null) {
+            throw ConfigException.ofSource(Variables.SOURCE + ServerConfig.variableOf("discover"), "has no effect,"
+                    + " because io.bop:vxc-node is not on the class path; add the dependency"
+                    + " io.bop:vxc-vertx5-embedded or vxc-vertx4-embedded, or set server.binary or endpoints", null);
         }
     }
 
-    private void check(String endpointsSource, boolean hasBinary) {
+    private void check(boolean hasBinary) {
         if (server.isPortable() && server.bundled() == null) {
             throw ConfigException.ofKey("the configuration", "server.portable", hasBinary
                     ? "server.binary names another program; set only one of them"
                     : "the portable vxcd is in io.bop:vxc-node, which is not on the class path; add the dependency"
                             + " io.bop:vxc-vertx5-embedded or vxc-vertx4-embedded");
         }
-        if (endpointsSource != null) {
-            warnings.add("\"endpoints\" in " + endpointsSource + " is ignored, because \"server\" starts a vxcd; set"
-                    + " \"server\" to null to use the endpoints");
-        }
         if (server.bundled() == null && server.unpackDirectory() != null) {
-            warnings.add("server.unpackDirectory is ignored, because the bundled vxcd is not used");
+            throw ConfigException.ofKey("the configuration", "server.unpackDirectory", "it has no effect, because the"
+                    + " bundled vxcd is not used; remove it");
         }
-        if (server.directory() != null && server.directory().startsWith("~")) {
-            warnings.add("server.directory is the relative path " + server.directory() + ", because only a shell"
-                    + " expands ~; specify an absolute path");
+        rejectTilde("server.directory", server.directory());
+        rejectTilde("server.unpackDirectory", server.unpackDirectory());
+        String repeated = server.keyRepeatedInArguments();
+        if (repeated != null) {
+            throw ConfigException.ofKey("the configuration", "server.arguments", "it repeats the option of server."
+                    + repeated + "; set only that key");
         }
         if (server.isMember() && server.isStandalone()) {
             throw ConfigException.ofKey("the configuration", "server.standalone", "server.discover makes vxcd a cluster"
@@ -89,12 +88,19 @@ final class ServerChoice {
         }
     }
 
+    private static void rejectTilde(String key, String path) {
+        if (path != null && path.startsWith("~")) {
+            throw ConfigException.ofKey("the configuration", key, "only a shell expands ~; specify an absolute path,"
+                    + " or ./" + path + " for a directory of that name in the working directory");
+        }
+    }
+
     private JsonObject variables(UnaryOperator<String> environment) {
         JsonObject all = new JsonObject();
         for (String key : ServerConfig.keysWithVariables()) {
             String text = variable(key, environment);
             if (text != null) {
-                String source = "the environment variable " + ServerConfig.variableOf(key);
+                String source = Variables.SOURCE + ServerConfig.variableOf(key);
                 all.mergeIn(Schema.parse(source, "server." + key, text).getJsonObject("server"));
                 sources.add(source);
             }

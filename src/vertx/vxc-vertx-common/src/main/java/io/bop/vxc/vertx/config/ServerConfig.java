@@ -8,6 +8,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.stream.Stream;
 
 /** The settings of an embedded server. Immutable; instances with the same settings are equal. */
 public final class ServerConfig {
@@ -20,7 +21,7 @@ public final class ServerConfig {
             "secretFile", "requireAuth");
     /** Matches the arguments that can make vxcd a cluster member. */
     private static final String CLUSTER_ARGUMENT = "--(discover|initial-cluster|join|config)(=.*)?";
-    private static final String PREFIX = "VERTX_CLUSTER_";
+    private static final String PREFIX = Variables.PREFIX;
 
     private final JsonObject json = new JsonObject();
     private final BundledNode bundled; // null: the program is binary()
@@ -166,6 +167,13 @@ public final class ServerConfig {
             }
         }
         return flags;
+    }
+
+    /** Returns a key whose option is also in the arguments, or null. The manager always passes the first two. */
+    String keyRepeatedInArguments() {
+        return Stream.concat(Stream.of("directory", "port"), OPTIONS.stream().filter(json::containsKey))
+                .filter(key -> arguments().stream().anyMatch(each -> each.matches("--" + optionOf(key) + "(=.*)?")))
+                .findFirst().orElse(null);
     }
 
     /** Whether the variables of vxcd apply. A standalone {@code server.binary} has always been isolated from them. */

@@ -2,6 +2,7 @@ package io.bop.vxc.vertx.config;
 
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -16,11 +17,14 @@ final class SystemProperties {
 
     private static final String PREFIX = "vxc.";
     private static final String CONFIG = VxcConfig.CONFIG_PROPERTY.substring(PREFIX.length());
+    /** Build properties of this project and of its users. Maven passes them on to the JVMs that it starts. */
+    private static final List<String> BUILD = Arrays.asList("artifact", "bin", "programs", "repository", "root",
+            "suites", "version");
 
     private final Map<String, String> values;
     private final List<String> keys = new ArrayList<>();
-    private final List<String> warnings = new ArrayList<>();
 
+    /** @throws ConfigException if a property is unknown. It omits the value, which may be a secret */
     SystemProperties(Map<String, String> values) {
         this.values = values;
         for (String name : new TreeSet<>(values.keySet())) {
@@ -43,11 +47,11 @@ final class SystemProperties {
     private void classify(String key) {
         if (Schema.isKey(key)) {
             keys.add(key);
-        } else if (key.equals("nodeLeftWhenSuspended")) { // a warning would hide that listeners now behave differently
+        } else if (key.equals("nodeLeftWhenSuspended")) {
             throw ConfigException.ofKey(SOURCE + PREFIX + key, key,
                     "this setting has been removed; do not set it, and use a connection listener instead");
-        } else if (!key.equals(CONFIG)) {
-            warnings.add("unknown system property " + PREFIX + key + " is not applied; " + suggestion(key));
+        } else if (!key.equals(CONFIG) && !BUILD.contains(key)) {
+            throw ConfigException.ofUnknownKey(SOURCE + PREFIX + key, key, suggestion(key));
         }
     }
 
@@ -62,16 +66,11 @@ final class SystemProperties {
             String text = values.get(PREFIX + key);
             if (text != null && !text.isEmpty()) {
                 boolean isNull = text.equals("null") && Schema.isNullable(key);
-                action.accept(source, Schema.parse(source, key, isNull ? null : text, warnings));
+                action.accept(source, Schema.parse(source, key, isNull ? null : text));
             } else if (text != null && Schema.isCredential(key)) {
                 throw ConfigException.ofKey(source, key, "the value is empty; specify a path, or do not set it");
             }
         }
-    }
-
-    /** Returns a message for each unknown property and, after {@link #forEach}, repeated key. It omits the values. */
-    List<String> warnings() {
-        return warnings;
     }
 
     private static String suggestion(String key) {

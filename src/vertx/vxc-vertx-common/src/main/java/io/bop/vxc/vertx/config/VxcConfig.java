@@ -46,13 +46,13 @@ import javax.net.ssl.SSLContext;
  * <li>the system properties {@code vxc.KEY}, such as {@code vxc.endpoints} and {@code vxc.server.discover}
  * <li>the JsonObject that the application passes
  * </ol>
- * An unknown key or an invalid value throws a {@link ConfigException}; an unknown {@code vxc.*} property only causes a
- * {@linkplain #warnings() warning}. An empty variable or property counts as unset, except that an empty property for a
- * credential, such as {@code vxc.tls} or {@code vxc.token}, is an error.
+ * A setting that is unknown, invalid, repeated or without effect throws a {@link ConfigException}. An empty variable or
+ * property counts as unset, except that an empty property for a credential, such as {@code vxc.tls} or
+ * {@code vxc.token}, is an error.
  *
  * <p>With io.bop:vxc-node on the class path, the manager starts the vxcd in that artifact unless a source sets {@code
  * endpoints} or sets {@code server} to null. Credentials or {@code onlyGivenEndpoints} without {@code server} also
- * prevent it.
+ * prevent it. {@code endpoints} also takes precedence over {@code server.binary}.
  *
  * <table>
  * <caption>Keys</caption>
@@ -142,7 +142,6 @@ public final class VxcConfig {
     public static final int FILE_SIZE_MAX = 1 << 20;
 
     private static final String CLASSPATH = "classpath:";
-    private static final String ENVIRONMENT = "the environment variable ";
 
     /** What a node does after its session has expired. */
     public enum OnExpired {
@@ -154,9 +153,9 @@ public final class VxcConfig {
 
     private final JsonObject json = new JsonObject();
     private final List<String> sources = new ArrayList<>();
-    private final List<String> warnings = new ArrayList<>();
     private SSLContext sslContext; // null: none
     private String endpointsSource; // null: the default applies
+    private String tlsNameSource; // null: there is none, or TLS was disabled afterward
     private boolean serverDisabled;
     private boolean serverEmpty; // in any source
     private boolean joinTimeoutGiven;
@@ -172,11 +171,12 @@ public final class VxcConfig {
      * @throws ConfigException if a source is unreadable or invalid
      */
     public static VxcConfig load(JsonObject given) {
-        return load(given, System::getenv, SystemProperties.ofThisJvm());
+        return load(given, null);
     }
 
     /** Like {@link #load(JsonObject)}, with an SSLContext for TLS, which may be {@code null}. */
     public static VxcConfig load(JsonObject given, SSLContext sslContext) {
+        Variables.check(System.getenv());
         return load(given, sslContext, System::getenv, SystemProperties.ofThisJvm());
     }
 
@@ -209,8 +209,7 @@ public final class VxcConfig {
         JsonObject serverOfFiles = config.json.getJsonObject("server");
         config.json.putNull("server");
         int variablesEnd = config.sources.size();
-        SystemProperties settings = new SystemProperties(properties);
-        settings.forEach(config::add);
+        new SystemProperties(properties).forEach(config::add);
         if (given != null) {
             config.add("the given JsonObject", given);
         }
@@ -218,25 +217,34 @@ public final class VxcConfig {
             throw ConfigException.ofKey("the configuration", "closeGraceForLocks",
                     "it needs a grace period, which \"closeGraceMs\": 0 disables; remove one of the two settings");
         }
-        config.noteAttempt(ENDPOINTS_VARIABLE, ENVIRONMENT, environment);
+        if (config.tlsNameSource != null && !config.usesTls()) {
+            throw ConfigException.ofKey(config.tlsNameSource, "tlsName",
+                    "it has no effect without TLS; set tls or trustStore, or remove it");
+        }
+        config.noteAttempt(ENDPOINTS_VARIABLE, Variables.SOURCE, environment);
         config.noteAttempt(ENDPOINTS_PROPERTY, SystemProperties.SOURCE, properties::get);
         config.chooseServer(serverOfFiles, environment);
         config.sources.addAll(variablesEnd, config.choice.sources);
-        config.warnings.addAll(settings.warnings());
-        config.warnings.addAll(config.choice.warnings);
-        Placeholders.warn(config.json, config.warnings::add);
-        config.ephemeral().stream().filter(name -> name.contains(",")).forEach(name -> config.warnings.add(
-                "\"ephemeral\" has the single name \"" + name + "\"; to list several, give each its own array item"));
+        Placeholders.reject(config.json);
         return config;
     }
 
-    /** An empty value, as from a template, or the name in the singular still means that a cluster exists elsewhere. */
+    /**
+     * Parses settings from JSON text, without validating them.
+     *
+     * @throws ConfigException if a key is repeated
+     * @hidden
+     */
+    public static JsonObject parse(String source, String text) {
+        JsonObject parsed = new JsonObject(text);
+        RepeatedKeys.reject(source, text);
+        return parsed;
+    }
+
+    /** An empty value, as from a template, still means that a cluster exists elsewhere. */
     private void noteAttempt(String name, String kind, UnaryOperator<String> values) {
-        String singular = name.substring(0, name.length() - 1);
         if (endpointsSource == null && values.apply(name) != null) {
             endpointsSource = kind + name + ", although it is empty";
-        } else if (endpointsSource == null && values.apply(singular) != null) {
-            endpointsSource = kind + singular + ", which should be " + name;
         }
     }
 
@@ -374,9 +382,14 @@ public final class VxcConfig {
         return choice.server;
     }
 
-    /** Returns a message for each setting that has no effect or is probably a mistake. */
+    /**
+     * Returns an empty list.
+     *
+     * @deprecated {@link #load} throws a {@link ConfigException} for a setting that has no effect
+     */
+    @Deprecated
     public List<String> warnings() {
-        return Collections.unmodifiableList(warnings);
+        return Collections.emptyList();
     }
 
     /**
@@ -467,6 +480,11 @@ public final class VxcConfig {
         if (more.containsKey("endpoints")) {
             endpointsSource = source;
         }
+        if (more.containsKey("tls") && more.getValue("tls") == null) {
+            tlsNameSource = null;
+        } else if (more.containsKey("tlsName") && !source.startsWith(Variables.SOURCE)) { // vxc reads the variable too
+            tlsNameSource = source;
+        }
         joinTimeoutGiven |= more.containsKey("joinTimeoutMs");
         if (more.containsKey("server")) {
             serverDisabled = more.getValue("server") == null;
@@ -478,7 +496,7 @@ public final class VxcConfig {
     private void addVariable(String key, String name, UnaryOperator<String> environment) {
         String text = environment.apply(name);
         if (isSet(text)) {
-            add(ENVIRONMENT + name, Schema.parse(ENVIRONMENT + name, key, text, warnings));
+            add(Variables.SOURCE + name, Schema.parse(Variables.SOURCE + name, key, text));
         }
     }
 
@@ -540,9 +558,7 @@ public final class VxcConfig {
         }
         try {
             String text = UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes.toByteArray())).toString();
-            JsonObject parsed = new JsonObject(text.startsWith("\uFEFF") ? text.substring(1) : text);
-            warnings.addAll(RepeatedKeys.warnings(source, text));
-            return parsed;
+            return parse(source, text.startsWith("\uFEFF") ? text.substring(1) : text);
         } catch (CharacterCodingException e) {
             throw ConfigException.ofSource(source, "is not valid UTF-8", e);
         } catch (DecodeException | ClassCastException e) {

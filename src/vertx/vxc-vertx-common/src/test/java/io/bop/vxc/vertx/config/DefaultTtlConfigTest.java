@@ -1,7 +1,6 @@
 package io.bop.vxc.vertx.config;
 
 import static java.util.Arrays.asList;
-import static java.util.Collections.emptyList;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -44,7 +43,6 @@ class DefaultTtlConfigTest {
         properties.put("vxc.defaultTtlMs.x.y.*", "5");
         VxcConfig config = load("{'c': 7}");
         assertEquals(asList(1L, 0L, 7L, 5L), ttls(config, "a", "b", "c", "x.y.z"));
-        assertEquals(emptyList(), config.warnings());
     }
 
     @ParameterizedTest

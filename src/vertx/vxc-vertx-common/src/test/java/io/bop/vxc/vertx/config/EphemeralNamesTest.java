@@ -41,16 +41,10 @@ class EphemeralNamesTest {
 
     @Test
     void itIsAnArrayOrAList() {
-        assertEquals(asList("a b", "c,d*"), of(new JsonArray().add("a b").add("c,d*")));
+        assertEquals(asList("a b", "c*"), of(new JsonArray().add("a b").add("c*")));
         assertEquals(asList("a b", "c*"), of(" [\"a b\", \"c*\"]"));
         assertEquals(asList("a", "b.*"), of("a, b.*"));
         assertEquals(singletonList("*"), of("*"));
-    }
-
-    @Test
-    void aListInOneArrayItemGetsAWarning() {
-        JsonObject given = new JsonObject().put("ephemeral", new JsonArray().add("a,b"));
-        assertTrue(VxcConfig.load(given, environment::get, properties).warnings().get(0).contains("\"a,b\""));
     }
 
     @Test

@@ -3,7 +3,6 @@ package io.bop.vxc.vertx.config;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Arrays.asList;
 import static java.util.Collections.emptyList;
-import static java.util.Collections.singletonList;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -50,7 +49,6 @@ class ServerChoiceTest {
         VxcConfig config = embedded(json);
         assertNotNull(config.server().bundled());
         assertFalse(config.server().isTemporary());
-        assertEquals(emptyList(), config.warnings());
     }
 
     @Test
@@ -88,23 +86,21 @@ class ServerChoiceTest {
     }
 
     @Test
-    void anEmptyOrMisspelledEndpointsVariablePreventsTheBundledNode() {
-        environment.put("VERTX_CLUSTER_ENDPOINT", "a:1");
-        assertNull(embedded("{}").server());
-        assertTrue(embedded("{}").serverAdvice().endsWith("which should be VERTX_CLUSTER_ENDPOINTS"));
+    void anEmptyEndpointsVariablePreventsTheBundledNode() {
         environment.put("VERTX_CLUSTER_ENDPOINTS", "");
         assertNull(embedded("{}").server());
         assertTrue(embedded("{}").serverAdvice().endsWith("although it is empty"));
     }
 
     @Test
-    void theSettingThatLosesBetweenEndpointsAndServerIsReported() {
-        String both = "{'endpoints':'a:1','server':{}}";
-        assertNull(embedded(both).server());
-        assertEquals(singletonList("\"server\" is ignored and no vxcd is started, because \"endpoints\" is set in the"
-                + " given JsonObject"), embedded(both).warnings());
-        assertNotNull(plain(both).server());
-        assertTrue(plain(both).warnings().get(0).startsWith("\"endpoints\" in the given JsonObject is ignored"));
+    void noServerReplacesConfiguredEndpoints() {
+        for (String server : asList("{}", "{'binary':'vxcd'}", "{'binary':'vxcd','discover':'a'}")) {
+            String both = "{'endpoints':'a:1','server':" + server + "}";
+            assertNull(embedded(both).server());
+            assertNull(plain(both).server());
+            assertEquals("no vxcd is started because \"endpoints\" is set in the given JsonObject",
+                    plain(both).serverAdvice());
+        }
     }
 
     @Test
@@ -115,8 +111,9 @@ class ServerChoiceTest {
         assertEquals(new ServerConfig("vxcd", null, 0, emptyList()), server);
         assertFalse(server.inherits("VERTX_CLUSTER_MEMORY"));
         environment.put("VERTX_CLUSTER_DISCOVER", "a");
-        assertNull(plain("{}").server());
-        assertTrue(plain("{}").warnings().get(0).startsWith("VERTX_CLUSTER_DISCOVER is ignored"));
+        assertEquals("the environment variable VERTX_CLUSTER_DISCOVER",
+                assertThrows(ConfigException.class, () -> plain("{}")).source());
+        assertNull(plain("{'endpoints':'a:1'}").server());
     }
 
     @Test
@@ -229,10 +226,5 @@ class ServerChoiceTest {
         assertEquals(50_000, embedded("{}").toJson().getLong("joinTimeoutMs"));
         assertEquals(7, embedded("{'joinTimeoutMs': 7}").joinTimeoutMs());
         assertEquals(20_000, embedded("{'endpoints': 'a:1'}").joinTimeoutMs());
-    }
-
-    @Test
-    void aTildeInTheDirectoryGetsAWarning() {
-        assertTrue(embedded("{'server': {'directory': '~/data'}}").warnings().get(0).contains("expands ~"));
     }
 }

@@ -2,8 +2,6 @@ package io.bop.vxc.vertx.config;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Arrays.asList;
-import static java.util.Collections.emptyList;
-import static java.util.Collections.singletonList;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -60,7 +58,6 @@ class SystemPropertiesTest {
         properties.put("vxc." + key, text.replace('\'', '"'));
         VxcConfig config = load("{}");
         assertEquals(expected, config.toJson().encode());
-        assertEquals(emptyList(), config.warnings());
     }
 
     @Test
@@ -110,20 +107,24 @@ class SystemPropertiesTest {
         "endpoint, endpoints", "servers.tls, server.tls"})
     void aMisspelledPropertyGetsASuggestion(String key, String meant) {
         properties.put("vxc." + key, "a value");
-        assertEquals(singletonList("unknown system property vxc." + key + " is not applied; did you mean vxc." + meant
-                + "?"), load("{}").warnings());
+        assertEquals("unknown key \"" + key + "\" in the system property vxc." + key + ": did you mean vxc." + meant
+                + "?", assertThrows(ConfigException.class, () -> load("{}")).getMessage());
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", ".", "version", "tls.a.b", "server.", "nearCache.", "nearCache.prices", "nearCache.a.b",
+    @ValueSource(strings = {"", ".", "quorum", "tls.a.b", "server.", "nearCache.", "nearCache.prices", "nearCache.a.b",
         "nearCache..maxBytes"})
-    void anUnknownPropertyOnlyWarns(String key) {
-        JsonObject expected = load("{}").toJson();
+    void anUnknownPropertyIsAnError(String key) {
         properties.put("vxc." + key, "{");
+        assertEquals(key, assertThrows(ConfigException.class, () -> load("{}")).key());
+    }
+
+    @Test
+    void thePropertiesOfABuildAreNotSettings() {
+        JsonObject expected = load("{}").toJson();
+        properties.put("vxc.version", "1");
         properties.put("vxcd.other", "1");
-        VxcConfig config = load("{}");
-        assertEquals(expected, config.toJson());
-        assertEquals(1, config.warnings().size());
+        assertEquals(expected, load("{}").toJson());
     }
 
     @Test

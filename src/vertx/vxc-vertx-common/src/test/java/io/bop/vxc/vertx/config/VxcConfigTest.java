@@ -268,8 +268,7 @@ class VxcConfigTest {
                 + "\"namespace\":\"n\",\"clientName\":\"c\","
                 + "\"sessionTimeoutMs\":100,\"timeoutMs\":1,\"joinTimeoutMs\":3600000,\"onExpired\":\"close\","
                 + "\"clusterHost\":\"h\",\"clusterPublicHost\":\"p\","
-                + "\"serialization\":{\"allow\":[\"com.acme.Order\"]},"
-                + "\"server\":{\"binary\":\"b\",\"directory\":\"d\",\"port\":65535,\"arguments\":[]}}");
+                + "\"serialization\":{\"allow\":[\"com.acme.Order\"]}}");
         assertEquals("a:1,b:2,[::1]:3", config.endpoints());
         assertEquals("n", config.namespace());
         assertEquals("c", config.clientName());
@@ -279,7 +278,8 @@ class VxcConfigTest {
         assertEquals(VxcConfig.OnExpired.CLOSE, config.onExpired());
         assertEquals("h", config.clusterHost());
         assertEquals("p", config.clusterPublicHost());
-        assertEquals(new ServerConfig("b", "d", 65_535, Collections.emptyList()), config.server());
+        assertEquals(new ServerConfig("b", "d", 65_535, Collections.emptyList()),
+                load("{\"server\":{\"binary\":\"b\",\"directory\":\"d\",\"port\":65535,\"arguments\":[]}}").server());
     }
 
     /** Programs build objects of maps and lists too. */
@@ -289,10 +289,9 @@ class VxcConfigTest {
         server.put("arguments", asList("-a", "-b"));
         Map<String, Object> given = new HashMap<>();
         given.put("server", server);
+        assertEquals(asList("-a", "-b"), load(new JsonObject(given)).server().arguments());
         given.put("endpoints", asList("a:1", "b:2"));
-        VxcConfig config = load(new JsonObject(given));
-        assertEquals(asList("-a", "-b"), config.server().arguments());
-        assertEquals("a:1,b:2", config.endpoints());
+        assertEquals("a:1,b:2", load(new JsonObject(given)).endpoints());
         given.put("server", Collections.singletonMap("prot", 1));
         assertEquals("server.prot", refused(new JsonObject(given)).key());
     }
@@ -308,7 +307,7 @@ class VxcConfigTest {
 
     @Test
     void whatIsShownCanBeGiven() {
-        VxcConfig config = load("{\"endpoints\":[\"a:1\",\"b:2\"],\"server\":{\"port\":5},\"onExpired\":\"close\"}");
+        VxcConfig config = load("{\"endpoints\":[\"a:1\",\"b:2\"],\"onExpired\":\"close\"}");
         assertEquals(config.toJson(), load(config.toJson()).toJson());
         assertTrue(config.toString().endsWith("from defaults, the given JsonObject"), config.toString());
     }
