@@ -1,5 +1,6 @@
 package io.bop.vxc.vertx.config;
 
+import io.vertx.core.VertxException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
@@ -21,6 +22,9 @@ public final class ServerConfig {
             "secretFile", "requireAuth");
     /** Matches the arguments that can make vxcd a cluster member. */
     private static final String CLUSTER_ARGUMENT = "--(discover|initial-cluster|join|config)(=.*)?";
+    /** These make vxcd a cluster member too. */
+    private static final List<String> CLUSTER_VARIABLES = Arrays.asList("VERTX_CLUSTER_INITIAL_CLUSTER",
+            "VERTX_CLUSTER_JOIN");
     private static final String PREFIX = Variables.PREFIX;
 
     private final JsonObject json = new JsonObject();
@@ -144,6 +148,28 @@ public final class ServerConfig {
     public boolean isStandaloneByDefault() {
         return bundled != null && !isMember() && !isStandalone() && !isTemporary()
                 && arguments().stream().noneMatch(argument -> argument.matches(CLUSTER_ARGUMENT));
+    }
+
+    /**
+     * Fails if a deployed application would run alone only by default. It reads local files.
+     *
+     * @param eventBusHost the host that the event bus advertises, or {@code null} if it is not known yet
+     * @throws VertxException with the evidence and the remedy
+     * @hidden
+     */
+    public void checkDeployment(String eventBusHost) {
+        if (!isStandaloneByDefault()
+                || CLUSTER_VARIABLES.stream().map(System::getenv).anyMatch(text -> text != null && !text.isEmpty())) {
+            return;
+        }
+        String evidence = new RuntimeEnvironment(System::getenv, System::getProperty).deployment(eventBusHost);
+        if (evidence != null) {
+            throw new VertxException("cannot join the cluster: none is configured, and this application is deployed ("
+                    + evidence + "). With a vxcd of its own, each replica would hold every lock. Set endpoints"
+                    + " (VERTX_CLUSTER_ENDPOINTS) to use separate servers, or server.discover (VERTX_CLUSTER_DISCOVER)"
+                    + " to form a cluster. For a single instance, set server.standalone (VERTX_CLUSTER_STANDALONE) to"
+                    + " true; see docs/developers/embedded-server.md", true);
+        }
     }
 
     String discover() {

@@ -112,8 +112,8 @@ import javax.net.ssl.SSLContext;
  * <tr><td>{@code server.port}</td><td>0</td><td>the port; 0 means any free port, or 7400 in a cluster</td></tr>
  * <tr><td>{@code server.arguments}</td><td>[]</td><td>additional arguments for vxcd</td></tr>
  * <tr><td>{@code server.unpackDirectory}</td><td>null</td><td>the preferred directory for the bundled program</td></tr>
- * <tr><td>{@code server.standalone}</td><td>false</td><td>confirms that the vxcd is meant to run alone, so that there
- *     is no warning about it</td></tr>
+ * <tr><td>{@code server.standalone}</td><td>false</td><td>confirms that the vxcd is meant to run alone; otherwise
+ *     a deployed application fails to join</td></tr>
  * <tr><td>{@code server.portable}</td><td>false</td><td>starts the portable vxcd, which is for development and tests,
  *     even where a native one is bundled</td></tr>
  * <tr><td>{@code server.discover}, {@code server.expect}, {@code server.host}, {@code server.advertise},

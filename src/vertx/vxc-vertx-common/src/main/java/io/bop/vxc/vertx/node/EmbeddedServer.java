@@ -4,7 +4,6 @@ import io.bop.vxc.VxcClient;
 import io.bop.vxc.vertx.config.ManagedServer;
 import io.bop.vxc.vertx.config.Roster;
 import io.bop.vxc.vertx.config.VxcConfig;
-import java.nio.file.Paths;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -14,8 +13,6 @@ import java.util.concurrent.atomic.AtomicReference;
 /** One node's use of the embedded server, which it may share with others. Thread-safe. */
 final class EmbeddedServer {
     private static final Executor BLOCKING = task -> Threads.run("server", task);
-
-    final ServerWarning warning;
 
     private final String nodeId;
     private final VxcConfig config;
@@ -30,20 +27,26 @@ final class EmbeddedServer {
         this.nodeId = nodeId;
         this.config = config;
         this.log = log;
-        warning = new ServerWarning(config.server(), new Container(System::getenv, Paths.get("/")), log::warn);
     }
 
     /** @param left cancels the start */
     CompletionStage<ManagedServer> start(CompletableFuture<Void> left) {
         return CompletableFuture.supplyAsync(() -> {
             long begunNs = System.nanoTime();
+            config.server().checkDeployment(null);
             ManagedServer started = ManagedServer.acquire(config.server(), log, config.joinTimeoutMs(), left);
             roster = new Roster(started, nodeId);
             startMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begunNs);
             server.set(started);
-            warning.serverStarted(started.directory());
             return started;
         }, BLOCKING);
+    }
+
+    /** Throws if the event bus is meant for other machines, which the server does not serve. */
+    void checkEventBus(String advertisedHost) {
+        if (config.server() != null) {
+            config.server().checkDeployment(advertisedHost);
+        }
     }
 
     /** Expires the sessions of nodes on this machine that are known to have exited. */

@@ -5,7 +5,6 @@ import io.bop.vxc.VxcOptions;
 import io.bop.vxc.vertx.config.ManagedServer;
 import io.bop.vxc.vertx.config.VxcConfig;
 import io.vertx.core.VertxException;
-import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -26,18 +25,16 @@ final class Readiness {
     private final VxcConfig config;
     private final Supplier<VxcClient> client;
     private final Supplier<ManagedServer> server;
-    private final ServerWarning warning;
     private volatile String ownStartId; // of the process that the probe last reached, or null
     private volatile String readyStartId; // of the process that was last ready, or null
     // Guarded by this.
     private CompletableFuture<VxcClient> probe; // null: there is none
     private boolean closed;
 
-    Readiness(VxcConfig config, Supplier<VxcClient> client, Supplier<ManagedServer> server, ServerWarning warning) {
+    Readiness(VxcConfig config, Supplier<VxcClient> client, Supplier<ManagedServer> server) {
         this.config = config;
         this.client = client;
         this.server = server;
-        this.warning = warning;
     }
 
     /** Adds to the health data of a node that is a member of the Vert.x cluster, or fails with the reason. */
@@ -45,9 +42,6 @@ final class Readiness {
         ManagedServer own = server.get();
         if (own == null) {
             return CompletableFuture.completedFuture(data);
-        }
-        if (warning.text() != null) {
-            data.put("warnings", new JsonArray().add(warning.text()));
         }
         return client.get().cluster().status().thenApply(MemberStatus::new).thenCompose(primary -> {
             // Without server.discover, server.arguments or the variables of vxcd may still have set up a cluster.

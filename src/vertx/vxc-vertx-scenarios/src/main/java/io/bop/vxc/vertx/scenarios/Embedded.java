@@ -107,6 +107,51 @@ public abstract class Embedded extends Scenario {
         assertEquals(Collections.emptyList(), Wait.of(client(reopened.endpoint()).cluster().sessions()));
     }
 
+    /** Joins with the settings in its argument, and prints the result. */
+    public static final class Service {
+        private Service() {
+        }
+
+        public static void main(String[] config) {
+            Node.joining(new JsonObject(config[0])).onComplete(result -> {
+                System.out.println(result.succeeded() ? "has joined" : "was refused: " + result.cause().getMessage());
+                System.exit(0);
+            });
+        }
+    }
+
+    /** Runs it in a session without a terminal, behind a script that may claim to be the process of a service. */
+    private String runDetached(String script, JsonObject config) throws IOException {
+        Path output = folder.resolve("service.txt");
+        ProcessBuilder builder = new ProcessBuilder("setsid", "-w", "sh", "-c", script + " \"$@\"; exit", "-",
+                System.getProperty("java.home") + "/bin/java", "-cp",
+                bundle.jar + File.pathSeparator + System.getProperty("java.class.path"), Service.class.getName(),
+                config.encode()).redirectErrorStream(true).redirectOutput(output.toFile());
+        builder.environment().keySet().retainAll(Arrays.asList("PATH", "JAVA_TOOL_OPTIONS"));
+        builder.environment().put("HOME", folder.toString());
+        Process process = builder.start();
+        closing(process::destroyForcibly);
+        Wait.until("the application exits", () -> !process.isAlive());
+        return Bundle.text(output);
+    }
+
+    @Test
+    void aServiceRunsAloneOnlyIfItIsDeclaredStandalone() throws IOException {
+        String output = runDetached("SYSTEMD_EXEC_PID=$$", patient());
+        assertTrue(output.matches("(?s).*was refused: .*systemd service.*endpoints.*discover.*standalone.*"), output);
+        assertFalse(Files.exists(defaultData()));
+        output = runDetached("SYSTEMD_EXEC_PID=$$ VERTX_CLUSTER_STANDALONE=true", patient());
+        assertTrue(output.contains("has joined"), output);
+        awaitExit(Bundle.pid(defaultData()));
+    }
+
+    @Test
+    void anEventBusForOtherMachinesNeedsACluster() throws IOException {
+        String output = runDetached("", patient().put("clusterPublicHost", "shop.invalid"));
+        assertTrue(output.matches("(?s).*was refused: .*advertises shop.invalid.*standalone.*"), output);
+        awaitExit(Bundle.pid(defaultData()));
+    }
+
     @Test
     void aRestartedApplicationDoesNotMeetItsKilledPredecessor() {
         NodeProcess killed = application("killed");

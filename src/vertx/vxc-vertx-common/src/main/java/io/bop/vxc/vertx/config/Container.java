@@ -1,10 +1,11 @@
-package io.bop.vxc.vertx.node;
+package io.bop.vxc.vertx.config;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.Paths;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -12,10 +13,10 @@ import java.util.function.UnaryOperator;
 
 /** Detects a container, and the storage that is lost with it. It reads only local files. */
 final class Container {
-    /** Set by Kubernetes, ECS, Cloud Run, Azure Container Apps, Nomad, Cloud Foundry, Heroku, Fly.io and Podman. */
-    private static final List<String> VARIABLES = Arrays.asList("KUBERNETES_SERVICE_HOST",
+    /** Set by Kubernetes, ECS, Cloud Run, Azure Container Apps, Nomad, Cloud Foundry, Heroku and Fly.io. */
+    private static final List<String> ORCHESTRATOR_VARIABLES = Arrays.asList("KUBERNETES_SERVICE_HOST",
             "ECS_CONTAINER_METADATA_URI_V4", "ECS_CONTAINER_METADATA_URI", "K_SERVICE", "CONTAINER_APP_NAME",
-            "NOMAD_ALLOC_ID", "CF_INSTANCE_GUID", "DYNO", "FLY_MACHINE_ID", "container");
+            "NOMAD_ALLOC_ID", "CF_INSTANCE_GUID", "DYNO", "FLY_MACHINE_ID");
     /** Created by Docker, Podman or CRI-O, and Kubernetes. */
     private static final List<String> FILES = Arrays.asList(".dockerenv", "run/.containerenv",
             "var/run/secrets/kubernetes.io");
@@ -32,35 +33,35 @@ final class Container {
 
     /** Describes the directory's storage if it is deleted with the container; otherwise returns null. */
     String temporaryStorage(Path directory) {
-        Mount mount = evidence() == null ? null : mountOf(realPath(directory));
+        Mount mount = exists() ? mountOf(realPath(directory)) : null;
         return mount == null ? null : mount.temporaryStorage();
     }
 
-    /** Returns what shows that this is a container, or null. */
-    String evidence() {
-        for (String variable : VARIABLES) {
-            if (isSet(variable)) {
-                return variable + " is set";
-            }
-        }
-        for (String file : FILES) {
-            if (Files.exists(root.resolve(file))) {
-                return "/" + file + " exists";
-            }
+    /** Whether this process runs in a container. Podman and systemd-nspawn set the variable "container". */
+    boolean exists() {
+        if (isOrchestrated() || isSet("container")
+                || FILES.stream().anyMatch(file -> Files.exists(root.resolve(file)))) {
+            return true;
         }
         Mount top = mountOf("/");
-        return top != null && top.isImage() ? "the root file system is " + top.type : null;
+        return top != null && top.isImage();
     }
 
-    boolean isSet(String variable) {
+    /** Whether a platform replaces the container whenever it sees fit. */
+    boolean isOrchestrated() {
+        return ORCHESTRATOR_VARIABLES.stream().anyMatch(this::isSet);
+    }
+
+    private boolean isSet(String variable) {
         String value = environment.apply(variable);
         return value != null && !value.isEmpty();
     }
 
-    /** The directory itself may not exist yet. */
+    /** The directory and its parents may not exist yet. */
     private static String realPath(Path data) {
         try {
-            return data.getParent().toRealPath().resolve(data.getFileName()).toString();
+            return Files.exists(data) || data.getParent() == null ? data.toRealPath().toString()
+                    : Paths.get(realPath(data.getParent())).resolve(data.getFileName()).toString();
         } catch (IOException e) {
             return data.toString();
         }
