@@ -51,8 +51,8 @@ class_path_with_vertx() {
 # write_config FILE ALLOWED: writes a vxc.json whose manager starts its own vxcd and tolerates a busy machine.
 write_config() {
     cat >"$1" <<END
-{"server": {"binary": "$(realpath -m "${VXC_BIN:-$root/build/release}")/vxcd"}, "serialization": {"allow": ["$2"]},
- "timeoutMs": 60000, "joinTimeoutMs": 60000, "sessionTimeoutMs": 300000}
+{"server": {"binary": "$(realpath -m "${VXC_BIN:-$root/build/release}")/vxcd", "directory": null},
+ "serialization": {"allow": ["$2"]}, "timeoutMs": 60000, "joinTimeoutMs": 60000, "sessionTimeoutMs": 300000}
 END
 }
 

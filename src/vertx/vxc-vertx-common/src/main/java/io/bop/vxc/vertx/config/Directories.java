@@ -20,6 +20,7 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /** Chooses and creates the directories of the current user. None of them depends on the working directory. */
@@ -29,6 +30,7 @@ final class Directories {
 
     private static final Set<PosixFilePermission> OWNER_ONLY = PosixFilePermissions.fromString("rwx------");
     private static final String NAME = "vertx-cluster";
+    private static final String STANDALONE_DATA = "node";
     private static final String THROWAWAY_PREFIX = "vxcd-";
     private static final String THROWAWAY_DATA = "data";
 
@@ -36,8 +38,15 @@ final class Directories {
 
     private final UnaryOperator<String> environment;
     private final UnaryOperator<String> properties;
+    private final Supplier<RuntimeEnvironment> runtime;
 
     Directories(UnaryOperator<String> environment, UnaryOperator<String> properties) {
+        this(environment, properties, () -> new RuntimeEnvironment(environment, properties));
+    }
+
+    Directories(UnaryOperator<String> environment, UnaryOperator<String> properties,
+            Supplier<RuntimeEnvironment> runtime) {
+        this.runtime = runtime;
         this.environment = environment;
         this.properties = properties;
     }
@@ -61,19 +70,58 @@ final class Directories {
             return created.resolve(THROWAWAY_DATA);
         }
         // A standalone node's data would never join a cluster, so members have their own directories.
-        String name = config.isMember() ? "member-" + config.port() : "node";
+        Path data = config.isMember() ? persistent("member-" + config.port()) : standalone(warn);
+        String storage = config.isMember() && !Files.exists(data) ? runtime.get().temporaryStorage(data) : null;
+        if (storage != null) {
+            throw new IOException("a cluster member needs a persistent data directory, but " + data + " is " + storage
+                    + "; mount a volume, and set server.directory to a subdirectory of it");
+        }
+        return data;
+    }
+
+    private Path standalone(Consumer<String> warn) throws IOException {
         try {
-            return state().resolve(name);
+            return inUserState(STANDALONE_DATA);
         } catch (UnusableHome e) {
-            if (config.isMember()) {
-                throw new IOException("a cluster member needs a persistent data directory, but " + e.getMessage()
-                        + "; set server.directory or VERTX_CLUSTER_DATA", e);
+            Path personal = personal(temporaryRoot());
+            // Releases up to 0.5.0 used this directory wherever there was no home.
+            boolean inUse = Files.isDirectory(personal.resolve(STANDALONE_DATA)) && !isForeign(personal);
+            if (!inUse && (serviceState() != null || !runtime.get().isPlainContainer())) {
+                return persistent(STANDALONE_DATA);
             }
-            Path data = createPrivate(personal(temporaryRoot())).resolve(name);
-            warn.accept("the data of vxcd is in " + data + " and may not survive a reboot, because " + e.getMessage()
-                    + "; set server.directory or VERTX_CLUSTER_DATA to a persistent directory");
+            Path data = createPrivate(personal).resolve(STANDALONE_DATA);
+            if (inUse && !runtime.get().isPlainContainer()) {
+                warn.accept("the existing data of vxcd is in the temporary directory " + data + "; stop the"
+                        + " application, move it to a persistent directory, and set server.directory");
+            }
             return data;
         }
+    }
+
+    private Path persistent(String name) throws IOException {
+        try {
+            return inUserState(name);
+        } catch (UnusableHome e) {
+            Path service = serviceState();
+            if (service == null) {
+                throw new IOException("vxcd needs a persistent data directory, but " + e.getMessage()
+                        + "; set server.directory, or StateDirectory= in a systemd unit", e);
+            }
+            return Files.createDirectories(service, PRIVATE_EXECUTABLE).resolve(name);
+        }
+    }
+
+    /** A service that already has data keeps using it if its account gets a home directory. */
+    private Path inUserState(String name) throws IOException {
+        Path service = serviceState();
+        return (service != null && Files.isDirectory(service.resolve(name)) ? service : state()).resolve(name);
+    }
+
+    /** Returns this product's directory in the first StateDirectory= of a systemd service, or null. */
+    private Path serviceState() {
+        String list = environment.apply("STATE_DIRECTORY");
+        Path first = list == null ? null : absolute(list.split(File.pathSeparator, 2)[0]);
+        return first == null ? null : first.resolve(NAME);
     }
 
     /** A disk that is full or has become read-only is an error: another directory would hide the data. */

@@ -31,7 +31,11 @@ final class ServerChoice {
         BundledNode bundled = BundledNode.find();
         boolean requested = files != null || given != null;
         boolean discovers = variable("discover", environment) != null;
-        ServerConfig wanted = new ServerConfig(merge(files, given), bundled);
+        // An empty object asks for a throwaway server. Forcing the portable node must not make it persistent.
+        boolean throwaway = requested && empty && !discovers
+                && merge(files, given).fieldNames().stream().allMatch("portable"::equals);
+        JsonObject lowest = throwaway ? merge(files).putNull("directory") : files;
+        ServerConfig wanted = new ServerConfig(merge(lowest, given), bundled);
         String obstacle = disabled ? "\"server\" is null"
                 : endpointsSource != null ? "\"endpoints\" is set in " + endpointsSource
                 : connectionKey != null && !requested && !discovers ? "\"" + connectionKey + "\" is set, which refers"
@@ -39,11 +43,6 @@ final class ServerChoice {
                 : null;
         boolean starts = obstacle == null && (wanted.bundled() != null || requested);
         if (starts && (wanted.readsVariables() || discovers)) {
-            // An empty object has always asked for a throwaway server, and changes nothing else about the bundled one.
-            // Forcing the portable node from outside must not make it persistent.
-            boolean throwaway = requested && empty && !discovers
-                    && merge(files, given).fieldNames().stream().allMatch("portable"::equals);
-            JsonObject lowest = throwaway ? merge(files).putNull("directory") : files;
             wanted = new ServerConfig(merge(lowest, variables(environment), given), bundled);
         }
         server = starts ? wanted : null;

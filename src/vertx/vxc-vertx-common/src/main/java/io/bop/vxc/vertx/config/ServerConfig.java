@@ -50,7 +50,7 @@ public final class ServerConfig {
             json.put("binary", given.getString("binary", "vxcd"));
         }
         // No key stands for the user's default directory, and null for a temporary one.
-        if (given.containsKey("directory") || bundled == null && !member) {
+        if (given.containsKey("directory")) {
             json.put("directory", given.getString("directory"));
         }
         int port = given.getInteger("port", 0);

@@ -107,8 +107,7 @@ import javax.net.ssl.SSLContext;
  * <tr><td>{@code server.binary}</td><td>the bundled one, or vxcd</td><td>a path, or a name to look up in
  *     {@code PATH}</td></tr>
  * <tr><td>{@code server.directory}</td><td></td><td>the data directory, or null for a temporary one; by default one in
- *     the user's state directory for the bundled vxcd or a cluster member, and otherwise, or if {@code server} is
- *     empty, null</td></tr>
+ *     the user's state directory, or null if {@code server} is empty</td></tr>
  * <tr><td>{@code server.port}</td><td>0</td><td>the port; 0 means any free port, or 7400 in a cluster</td></tr>
  * <tr><td>{@code server.arguments}</td><td>[]</td><td>additional arguments for vxcd</td></tr>
  * <tr><td>{@code server.unpackDirectory}</td><td>null</td><td>the preferred directory for the bundled program</td></tr>

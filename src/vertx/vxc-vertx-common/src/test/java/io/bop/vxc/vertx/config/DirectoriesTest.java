@@ -1,5 +1,6 @@
 package io.bop.vxc.vertx.config;
 
+import static java.util.Collections.singletonList;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -7,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bop.vxc.testing.Bundle;
 import io.vertx.core.json.JsonObject;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,6 +21,7 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -39,7 +42,8 @@ class DirectoriesTest {
 
     private Path data(JsonObject server) throws IOException {
         BundledNode program = new Bundle(top.resolve("node.jar"), new byte[1]).onClassPath(BundledNode::find);
-        return new Directories(environment::get, properties::get)
+        return new Directories(environment::get, properties::get,
+                () -> new RuntimeEnvironment(environment::get, properties::get, top, () -> false))
                 .data(new ServerConfig(server, program), warnings::add);
     }
 
@@ -84,25 +88,59 @@ class DirectoriesTest {
     }
 
     @Test
-    void withoutAHomeTheTemporaryDirectoryIsUsedWithAWarning() throws IOException {
-        assertEquals(Directories.personal(temporary).resolve("node"), data());
+    void withoutAHomeOnlyAPlainContainerUsesTheTemporaryDirectory() throws IOException {
+        assertRejected("the home directory \"?\" does not exist; set server.directory");
         environment.put("HOME", top.toString());
         Files.createFile(top.resolve(".local"));
+        assertRejected(".local is not a writable directory");
+        environment.put("container", "podman");
         assertEquals(Directories.personal(temporary).resolve("node"), data());
-        assertTrue(warnings.get(0).contains("may not survive a reboot, because the home directory \"?\""));
-        assertTrue(warnings.get(1).contains(".local is not a writable directory"), warnings.get(1));
+        assertThrows(IOException.class, () -> data(new JsonObject().put("discover", "a")));
+        environment.put("KUBERNETES_SERVICE_HOST", "127.0.0.1");
+        assertRejected("needs a persistent data directory");
+        environment.put("CI", "true");
+        assertEquals(Directories.personal(temporary).resolve("node"), data());
+        assertEquals(0, warnings.size());
     }
 
     @Test
-    void aMemberNeverUsesTheTemporaryDirectory() {
-        String message = assertThrows(IOException.class, () -> data(new JsonObject().put("discover", "a")))
-                .getMessage();
-        assertTrue(message.startsWith("a cluster member needs a persistent data directory"), message);
+    void aServiceWithoutAHomeUsesItsStateDirectoryAndStaysThere() throws IOException {
+        environment.put("container", "podman");
+        environment.put("STATE_DIRECTORY", top.resolve("shop") + File.pathSeparator + top.resolve("other"));
+        assertEquals(top.resolve("shop/vertx-cluster/member-7400"), data(new JsonObject().put("discover", "a")));
+        assertEquals(top.resolve("shop/vertx-cluster/node"), Files.createDirectory(data()));
+        environment.put("HOME", top.toString());
+        assertEquals(top.resolve("shop/vertx-cluster/node"), data());
+    }
+
+    @Test
+    void existingDataIsFoundInTheTemporaryAndHomeDirectories() throws IOException {
+        Path old = Files.createDirectory(Directories.createPrivate(Directories.personal(temporary)).resolve("node"));
+        environment.put("STATE_DIRECTORY", top.resolve("shop").toString());
+        assertEquals(old, data());
+        assertTrue(warnings.get(0).contains("move it"), warnings::toString);
+        environment.put("HOME", top.toString());
+        assertEquals(top.resolve(".local/state/vertx-cluster/node"), data());
+    }
+
+    @Test
+    @EnabledOnOs(value = OS.LINUX, disabledReason = "mount points are Linux paths")
+    void aDeployedMemberRejectsTheContainersFileSystemUnlessItWasChosenOrHasData() throws IOException {
+        Files.write(Files.createDirectories(top.resolve("proc/self")).resolve("mountinfo"),
+                singletonList("1 0 0:1 / / rw - overlay overlay rw"));
+        properties.put("vertx.hazelcast.config", "production.xml");
+        environment.put("HOME", top.toString());
+        JsonObject member = new JsonObject().put("discover", "a");
+        String message = assertThrows(IOException.class, () -> data(member)).getMessage();
+        assertTrue(message.contains("in the container's own file system; mount a volume"), message);
+        assertEquals(top.resolve("chosen"), data(member.copy().put("directory", top + "/chosen")));
+        assertEquals(Files.createDirectory(top.resolve(".local/state/vertx-cluster/member-7400")), data(member));
     }
 
     @Test
     @DisabledOnOs(value = OS.WINDOWS, disabledReason = "files have no mode")
     void aDirectoryThatOthersControlIsRejected() throws IOException {
+        environment.put("container", "podman");
         Path personal = Directories.personal(temporary);
         Files.createSymbolicLink(personal, top);
         assertRejected("is a symbolic link");

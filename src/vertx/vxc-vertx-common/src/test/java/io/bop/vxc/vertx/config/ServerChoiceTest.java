@@ -52,10 +52,12 @@ class ServerChoiceTest {
     }
 
     @Test
-    void anEmptyObjectANullDirectoryOrAnotherBinaryIsTemporary() {
+    void onlyAnEmptyObjectOrANullDirectoryIsTemporary() {
         assertTrue(embedded("{'server':{}}").server().isTemporary());
         assertTrue(embedded("{'server':{'directory':null}}").server().isTemporary());
-        assertEquals(new ServerConfig("vxcd", null, 0, emptyList()), embedded("{'server':{'binary':'vxcd'}}").server());
+        assertTrue(plain("{'server':{}}").server().isTemporary());
+        assertFalse(embedded("{'server':{'binary':'vxcd'}}").server().isTemporary());
+        assertFalse(plain("{'server':{'port':1}}").server().isTemporary());
         environment.put("VERTX_CLUSTER_DATA", "/data");
         assertEquals("/data", embedded("{'server':{}}").server().directory());
     }

@@ -246,7 +246,7 @@ class VxcConfigTest {
 
     @Test
     void objectsMergeKeyByKey() throws IOException {
-        write("vxc.json", "{\"server\":{\"binary\":\"/opt/vxcd\",\"port\":7000},"
+        write("vxc.json", "{\"server\":{\"binary\":\"/opt/vxcd\",\"directory\":null,\"port\":7000},"
                 + "\"serialization\":{\"allow\":[\"a.B\"]}}");
         VxcConfig config = load("{\"server\":{\"port\":7001,\"arguments\":[\"--heartbeat\",\"50\"]},"
                 + "\"serialization\":{}}");
