@@ -1,5 +1,6 @@
 package io.bop.vxc.vertx;
 
+import io.bop.vxc.vertx.impl.ManagerDiscovery;
 import io.bop.vxc.vertx.impl.UnusedManager;
 import io.bop.vxc.vertx.node.Candidate;
 import io.bop.vxc.vertx.node.ClusterManagerBase;
@@ -55,6 +56,7 @@ import javax.net.ssl.SSLContext;
  */
 public class BopClusterManager extends ClusterManagerBase implements ClusterManager {
     private volatile int quorumSize; // of the Vert.x that joins next; 0 = unknown
+    private volatile Class<?> displaced; // the manager that its Vert.x discovered first; null: none
     private Vertx vertx; // that joins next
     private NodeSelector selector; // its
 
@@ -124,10 +126,23 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
     @Override
     public void init(VertxBuilder builder) {
         ClusterManager.super.init(builder);
+        ClusterManager chosen = builder.clusterManager();
+        if (!(chosen instanceof BopClusterManager) && isDiscovered(builder)) {
+            displaced = chosen.getClass();
+            builder.clusterManager(this); // see ManagerDiscovery
+        }
         if (builder.clusterManager() instanceof BopClusterManager && builder.options() != null) {
             ((BopClusterManager) builder.clusterManager()).quorumSize = builder.options().getQuorumSize();
             UnusedManager.onVertxCreated(message -> new VertxLog().warn(message));
         }
+    }
+
+    /** Vert.x 4 takes an explicit manager from the options or from this property. */
+    @SuppressWarnings("deprecation") // withClusterManager stores it in the options too
+    private static boolean isDiscovered(VertxBuilder builder) {
+        return builder.options() != null && builder.options().getClusterManager() == null
+                && System.getProperty("vertx.cluster.managerClass") == null
+                && ManagerDiscovery.finds(builder.clusterManager().getClass());
     }
 
     @Override
@@ -139,6 +154,10 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
     @Override
     public void join(Promise<Void> promise) {
         UnusedManager.onJoin();
+        if (displaced != null) {
+            promise.fail(ManagerDiscovery.conflict(displaced));
+            return;
+        }
         Vertx joining = vertx;
         ((VertxInternal) joining).addCloseHook(closed -> {
             closing(joining);

@@ -1,5 +1,6 @@
 package io.bop.vxc.vertx;
 
+import io.bop.vxc.vertx.impl.ManagerDiscovery;
 import io.bop.vxc.vertx.impl.UnusedManager;
 import io.bop.vxc.vertx.node.Candidate;
 import io.bop.vxc.vertx.node.ClusterManagerBase;
@@ -53,6 +54,7 @@ import javax.net.ssl.SSLContext;
  */
 public class BopClusterManager extends ClusterManagerBase implements ClusterManager {
     private volatile int quorumSize; // of the Vert.x that joins next; 0 = unknown
+    private volatile Class<?> displaced; // the manager that its Vert.x discovered first; null: none
     private Vertx vertx; // that joins next
     private RegistrationListener registrationListener; // its
 
@@ -121,7 +123,13 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
      */
     @Override
     public void init(VertxBootstrap builder) {
+        UnusedManager.rejectQuarkusClustering();
         ClusterManager.super.init(builder);
+        ClusterManager chosen = builder.clusterManager();
+        if (!(chosen instanceof BopClusterManager) && ManagerOrigin.isDiscovered(chosen)) {
+            displaced = chosen.getClass();
+            builder.clusterManager(this); // see ManagerDiscovery
+        }
         if (builder.clusterManager() instanceof BopClusterManager && builder.options() != null) {
             ((BopClusterManager) builder.clusterManager()).quorumSize = builder.options().getQuorumSize();
             UnusedManager.onVertxCreated(message -> new VertxLog().warn(message));
@@ -136,6 +144,10 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
     @Override
     public void join(Completable<Void> promise) {
         UnusedManager.onJoin();
+        if (displaced != null) {
+            promise.fail(ManagerDiscovery.conflict(displaced));
+            return;
+        }
         Vertx joining = vertx;
         ((VertxInternal) joining).addCloseHook(closed -> {
             closing(joining);

@@ -57,6 +57,10 @@ class Quarkus4IT {
     }
 
     private Replica start(Path jar, Map<String, String> variables) throws IOException {
+        return launch(jar, variables).await("Installed features");
+    }
+
+    private Replica launch(Path jar, Map<String, String> variables) throws IOException {
         Path log = directory.resolve("replica" + replicas.size());
         ProcessBuilder builder = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Dvxc.timeoutMs=" + Wait.HANG_MS, "-Dvxc.sessionTimeoutMs=" + Wait.NEVER_MS, "-jar", jar.toString());
@@ -65,7 +69,7 @@ class Quarkus4IT {
         builder.environment().putAll(variables);
         Replica replica = new Replica(builder.redirectErrorStream(true).redirectOutput(log.toFile()).start(), log);
         replicas.add(replica);
-        return replica.await("Installed features");
+        return replica;
     }
 
     /** The session outlasts the test's timeout, so the lock moves only if the shutdown leaves the cluster. */
@@ -86,19 +90,27 @@ class Quarkus4IT {
         }
     }
 
+    private static Path upgraded() {
+        return EXAMPLE.getParent().resolveSibling("upgraded/quarkus-run.jar");
+    }
+
     @Test
-    void onlyAnApplicationThatExpectsQuarkusToClusterIsWarned() throws Exception {
-        Path upgraded = EXAMPLE.getParent().resolveSibling("upgraded/quarkus-run.jar");
+    void anApplicationThatExpectsQuarkusToClusterFailsToStart() throws Exception {
+        Replica enabled = launch(upgraded(), Map.of(CLUSTERED, "true"));
+        assertEquals(1, Wait.of(enabled.process.onExit()).exitValue(), enabled::output);
+        assertTrue(enabled.output().contains("Quarkus 4 has removed clustering"), enabled::output);
+    }
+
+    @Test
+    void onlyAnApplicationThatLeavesItsEndpointsUnusedIsWarned() throws Exception {
+        Path upgraded = upgraded();
         try (Vxcd server = Vxcd.alone(directory.resolve("data"))) {
-            // These start first, so their delay has passed when the others warn.
-            Replica example = start(EXAMPLE, Map.of("VERTX_CLUSTER_ENDPOINTS", server.endpoint(), CLUSTERED, "true"));
+            // These start first, so their delay has passed when the last one warns.
+            Replica example = start(EXAMPLE, Map.of("VERTX_CLUSTER_ENDPOINTS", server.endpoint()));
             Replica idle = start(upgraded, Map.of("VERTX_CLUSTER_ENDPOINTS", server.endpoint(), CLUSTERED, "false"));
 
-            Replica enabled = start(upgraded, Map.of(CLUSTERED, "true"));
             Replica connected = start(upgraded, Map.of("VERTX_CLUSTER_ENDPOINTS", server.endpoint()));
-            enabled.await("configured by quarkus.vertx.cluster.clustered, but " + WARNING);
             connected.await("configured by VERTX_CLUSTER_ENDPOINTS, but " + WARNING);
-            assertEquals(1, enabled.output().lines().filter(line -> line.contains("Quarkus 4 has removed")).count());
             assertFalse(example.output().contains(WARNING));
             assertFalse(idle.output().contains(WARNING));
         }

@@ -1,5 +1,6 @@
 package io.bop.vxc.vertx.impl;
 
+import io.vertx.core.VertxException;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -9,7 +10,7 @@ import java.util.stream.Stream;
 
 /**
  * Warns once if the application configures the manager but creates only unclustered Vert.x instances, whose locks and
- * maps are local. Quarkus 4 does that to an application that was clustered on Quarkus 3. Thread-safe.
+ * maps are local. That cannot be an error, because an application may run without a cluster on purpose. Thread-safe.
  *
  * <p>Vert.x initializes the manager for every instance, before it is known whether that instance will be clustered, and
  * a clustered instance may follow an unclustered one. Therefore the warning comes only if no manager starts to join
@@ -40,6 +41,19 @@ public final class UnusedManager {
             }
         } catch (SecurityException denied) {
             // An unclustered application need not permit the manager to read its settings.
+        }
+    }
+
+    /**
+     * Called when a Vert.x 5 instance is created. Quarkus 4, which has that version, ignores its former property.
+     *
+     * @throws VertxException if the application expects Quarkus to cluster its instance
+     */
+    public static void rejectQuarkusClustering() {
+        if (Boolean.TRUE.equals(quarkusClustered())) {
+            throw new VertxException(QUARKUS_PROPERTY + " is true, but Quarkus 4 has removed clustering, so locks, maps"
+                    + " and the event bus would be local to each replica. Remove the property, and create a separate"
+                    + " clustered Vert.x instance (see \"Quarkus\" in docs/reference/vertx.md)", true);
         }
     }
 
