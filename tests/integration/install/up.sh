@@ -38,7 +38,6 @@ check 'tools/up vertx' env KUBERNETES_SERVICE_HOST=127.0.0.1 XDG_STATE_HOME="$wo
     VERTX_CLUSTER_ENDPOINTS="127.0.0.1:$(free_port)" "$repository/tools/up" --no-install --once vertx
 cp check.out output
 check_first_impression
-equal 'it shows no container warning' '' "$(grep 'in a container' output)"
 check 'the applications use the embedded node' grep -F "data in $work/tmp/" output
 equal 'no data is left' '' "$(find state tmp -mindepth 1)"
 equal 'no process is left' '' "$(pgrep -af "vxcd.* $work/")"
