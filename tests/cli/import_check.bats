@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
-# A restore that is invalid, forbidden or too large changes nothing; an interrupted one says how to complete it.
+# An invalid import changes nothing, nor does a restore that is forbidden or too large. An interrupted one says how to
+# complete it.
 # shellcheck disable=SC2154 # exits() sets errors
 load helper
 
@@ -45,6 +46,10 @@ usage() {
     { entries 3 1 && echo '{"key":'; } >bad
     refuses 2 bad map import m --replace --yes
     refuses 2 bad multimap import mm --replace --yes
+    refuses 2 bad map import m
+    refuses 2 bad multimap import mm
+    printf '{"name":"c","value":1}\n{"name":"d","value":2' >counters
+    refuses 2 counters counter import
     printf '{"value":"a"}\n{"value":"%065537d"}\n' 0 >large
     refuses 2 large set import s --replace --yes
     says 'line 2: the value has 65537 bytes'
@@ -53,6 +58,36 @@ usage() {
     refuses 6 truncated namespace import "$space" --replace --yes
     exits 2 vxc -n "$space" map import m - --replace --yes < <(entries 3 1 && sleep 0.7 && echo late)
     is_unchanged
+}
+
+# interrupted_export VICTIM ARGUMENT…: prints an export during which the export or the node is killed. The export
+# cannot finish earlier, because it blocks on the pipe until then.
+interrupted_export() {
+    local exporter
+    rm -f fifo && mkfifo fifo
+    vxc -n large --timeout 1s "${@:2}" >fifo 3>&- &
+    exporter=$!
+    {
+        head -c 1
+        if [ "$1" = node ]; then cli_kill_node; else kill -KILL "$exporter"; fi
+        cat
+    } <fifo
+    ! wait "$exporter"
+}
+
+@test "the output of an export that failed or was killed changes nothing" {
+    populate
+    # Lines of 256 bytes end exactly where the buffers of stdio and of a pipe do.
+    entries 10000 229 | vxc -q -n large map import m -
+    interrupted_export node map export m >failed
+    VERTX_CLUSTER_STATE_QUOTA=4M cli_start_node
+    interrupted_export export map export m >killed
+    exits 0 vxc namespace remove large --yes
+    for input in failed killed; do
+        refuses 2 "$input" map import m --replace --yes
+        says 'did the export fail?'
+        refuses 2 "$input" map import m --type auto
+    done
 }
 
 @test "input beyond the namespace limit or the state quota changes nothing" {
@@ -147,11 +182,11 @@ fits_exactly() {
     TMPDIR=temporary exits 0 vxc namespace import "$space" - --replace --yes < <(cat before)
 }
 
-@test "without --replace, a pipe is streamed, also from the middle of a line" {
+@test "with --acked, a pipe is streamed, also from the middle of a line" {
     local import
     populate
     mkfifo fifo
-    vxc -n "$space" map import m - <fifo 3>&- &
+    vxc -n "$space" map import m - --acked acked <fifo 3>&- &
     import=$!
     exec 7>fifo
     printf '{"key":"a","value":"1"}\n{"key":"b",' >&7

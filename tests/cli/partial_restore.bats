@@ -70,7 +70,7 @@ setup_file() {
     says 'the input is truncated'
     says 'nothing was changed'
     mkfifo fifo
-    vxc map import interrupted - <fifo 2>said 3>&- &
+    vxc map import interrupted - --acked acked <fifo 2>said 3>&- &
     import=$!
     exec 7>fifo
     echo '{"key":"k","value":"v"}' >&7

@@ -39,11 +39,11 @@ LINES
     prints 200
 }
 
-@test "bad lines are told by number; what came before is in" {
+@test "a bad line is reported by its number, and nothing is written" {
     printf '{"key":"a","value":"1"}\n\n{"key":"b"}\n' >in.jsonl
     exits 2 vxc map import bad in.jsonl --acked acked
     says 'line 3: missing value'
-    [ "$(cat acked)" = a ]
+    [ ! -s acked ]
     exits 2 vxc map import bad - <<<'xx'
     says 'line 1: invalid JSON'
     exits 2 vxc map import bad - <<<'[1]'

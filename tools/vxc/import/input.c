@@ -27,6 +27,11 @@ enum {
     COPY_SIZE = 64 * VXC_KIB, /* at most the size of one vxc_lines_read() */
 };
 
+bool vxc_import_is_restore(const struct vxc_import_input *in)
+{
+    return in->kind == VXC_ENTRY_OF_NAMESPACE || vxc_cli_has(in->cli, VXC_OPTION_REPLACE);
+}
+
 /* ---- lines ---- */
 
 struct vxc_bytes vxc_import_name_of(const struct vxc_import_input *in,
@@ -69,6 +74,17 @@ struct vxc_request vxc_import_request_of(const struct vxc_import_input *in,
     return vxc_cli_fail(in->cli, status, "line %" PRIu64 ": %s", in->lines.number, what);
 }
 
+[[nodiscard]] static int fail_invalid_line(const struct vxc_import_input *in, struct vxc_slice text,
+                                           const char *what)
+{
+    const int rv = fail_line(in, VXC_EXIT_USAGE, what);
+
+    if (in->lines.at_end && text.data[0] == '{' && text.data[text.size - 1] != '}') {
+        (void)fputs("  the input ends inside this line; did the export fail?\n", stderr);
+    }
+    return rv;
+}
+
 [[nodiscard]] static int parse_line(struct vxc_import_input *in, struct vxc_slice text,
                                     struct vxc_entry_line *line)
 {
@@ -76,7 +92,7 @@ struct vxc_request vxc_import_request_of(const struct vxc_import_input *in,
 
     if (in->typed->encodes && !vxc_typed_encode_import_line(in->typed, in->kind == VXC_ENTRY_OF_MAP,
                                                             text, &in->encoded)) {
-        return fail_line(in, VXC_EXIT_USAGE, in->typed->problem);
+        return fail_invalid_line(in, text, in->typed->problem);
     }
     if (vxc_entry_line_read(in->kind, in->typed->encodes ? vxc_buffer_slice(&in->encoded) : text,
                             line) == VXC_OK) {
@@ -92,7 +108,7 @@ struct vxc_request vxc_import_request_of(const struct vxc_import_input *in,
     in->has_remedy =
         in->has_begun ? vxc_input_remedy_for_encoding(text, &in->remedy)
                       : vxc_input_remedy_for_format(rest, in->lines.encoding, pairs, &in->remedy);
-    return fail_line(in, VXC_EXIT_USAGE, line->error_text);
+    return fail_invalid_line(in, text, line->error_text);
 }
 
 void vxc_import_input_print_remedy(const struct vxc_import_input *in)
@@ -139,8 +155,7 @@ int vxc_import_input_next(struct vxc_import_input *in, struct vxc_entry_line *li
 
 int vxc_import_input_check_end(const struct vxc_import_input *in)
 {
-    if (!in->has_begun &&
-        (in->kind == VXC_ENTRY_OF_NAMESPACE || vxc_cli_has(in->cli, VXC_OPTION_REPLACE))) {
+    if (!in->has_begun && vxc_import_is_restore(in)) {
         return vxc_cli_fail(in->cli, VXC_EXIT_USAGE, "the input is empty; did the export fail?");
     }
     if (in->kind == VXC_ENTRY_OF_NAMESPACE && !in->has_ended) {
@@ -317,7 +332,8 @@ int vxc_import_input_validate(struct vxc_import_input *in, void *data, vxc_impor
         in->start = lseek(in->fd, 0, SEEK_CUR);
         in->size = (uint64_t)(status.st_size - in->start);
     }
-    in->is_stream = in->kind != VXC_ENTRY_OF_NAMESPACE && !vxc_cli_has(in->cli, VXC_OPTION_REPLACE);
+    in->is_stream = !S_ISREG(status.st_mode) && vxc_cli_has(in->cli, VXC_OPTION_ACKED) &&
+                    !vxc_import_is_restore(in);
     if (in->is_stream) {
         return 0;
     }

@@ -1,6 +1,6 @@
-/* The input of an import. For a restore (--replace, or a namespace) it is validated before the
- * first write and then read again, and a pipe is copied to an unnamed temporary file. Any other
- * input is a stream, which is read once and may be endless.
+/* The input of an import. It is validated before the first write and then read again, so a pipe is
+ * copied to an unnamed temporary file. The exception is a stream: a pipe with --acked and without
+ * --replace, whose writer may wait for each acknowledgment. It is read once and may be endless.
  *
  * The functions return 0, or an exit status after a message.
  */
@@ -43,6 +43,9 @@ struct vxc_import_input {
 
 /* Called for each line except the end marker. Returns 0 or an exit status. */
 typedef int (*vxc_import_line_cb)(void *data, const struct vxc_entry_line *line);
+
+/* Whether the import replaces an object or fills a namespace. */
+bool vxc_import_is_restore(const struct vxc_import_input *input);
 
 /* The caller must close the input even if opening fails. */
 [[nodiscard]] int vxc_import_input_open(struct vxc_import_input *input);

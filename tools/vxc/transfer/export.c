@@ -1,5 +1,8 @@
 /* Exports a map, set, multimap, the counters or a whole namespace as JSON lines (entry_line.h),
  * from the cluster or a snapshot.
+ *
+ * Until an export has succeeded, its output ends in the middle of a line. If it fails or is killed,
+ * an import therefore finds invalid JSON instead of a shorter list of entries.
  */
 #include "tools/vxc/data/namespace.h"
 #include "tools/vxc/text/terminal.h"
@@ -9,24 +12,46 @@
 
 #include "client/payload/payload.h"
 
+#include <limits.h>
+
 struct exporter {
     struct vxc_cli *cli;
     struct vxc_source source;
     struct vxc_typed typed;
     enum vxc_entry_kind kind;
     bool is_namespace;
-    struct vxc_slice name; /* of the map, set or multimap */
-    uint64_t left;         /* lines left under --limit */
-    struct vxc_buffer line;
+    struct vxc_slice name;   /* of the map, set or multimap */
+    uint64_t left;           /* lines left under --limit */
+    struct vxc_buffer lines; /* not written yet; ends with a complete line */
 };
+
+/* Writes all but the last piece. Each write(2) ends inside a line, and is atomic on a pipe. */
+static void write_pieces(struct exporter *e)
+{
+    struct vxc_slice rest = vxc_buffer_slice(&e->lines);
+
+    while (rest.size > PIPE_BUF) {
+        size_t size = PIPE_BUF;
+
+        while (rest.data[size] == '\n' || rest.data[size - 1] == '\n') {
+            size--;
+        }
+        vxc_out_plain(&e->cli->out, vxc_slice(rest.data, size));
+        vxc_out_flush_stdout();
+        rest = vxc_slice(rest.data + size, rest.size - size);
+    }
+    if (rest.size < e->lines.size) {
+        memmove(e->lines.data, rest.data, rest.size);
+        e->lines.size = rest.size;
+    }
+}
 
 [[nodiscard]] static int print_line(struct exporter *e, int code)
 {
     if (code != VXC_OK) {
         return vxc_cli_fail_code(e->cli, code, "");
     }
-    vxc_out_plain(&e->cli->out, vxc_buffer_slice(&e->line));
-    vxc_buffer_clear(&e->line);
+    write_pieces(e);
     /* finish_output() reports a failed write. */
     return --e->left == 0 || ferror(e->cli->out.file) ? VXC_SOURCE_STOP : 0;
 }
@@ -44,7 +69,7 @@ static int on_entry(void *data, const struct vxc_source_row *row)
         .number = row->number,
         .put_decoded = e->typed.encodes ? vxc_typed_append_json_fields : NULL};
 
-    return print_line(e, vxc_entry_line_write(&e->line, &entry));
+    return print_line(e, vxc_entry_line_write(&e->lines, &entry));
 }
 
 static int on_object(void *data, const struct vxc_source_row *row)
@@ -58,7 +83,7 @@ static int on_object(void *data, const struct vxc_source_row *row)
         return 0;
     }
     e->name = row->key;
-    rv = print_line(e, vxc_entry_line_write_object(&e->line, e->kind, e->name));
+    rv = print_line(e, vxc_entry_line_write_object(&e->lines, e->kind, e->name));
     return rv != 0 ? rv : vxc_source_scan(&e->source, e->kind, e->name, e, on_entry);
 }
 
@@ -71,8 +96,12 @@ static int on_object(void *data, const struct vxc_source_row *row)
         rv = vxc_source_list(&e->source, e->kind, e,
                              e->kind == VXC_ENTRY_OF_COUNTERS ? on_entry : on_object);
     }
-    if (rv == 0 && !ferror(e->cli->out.file)) {
-        vxc_out_plain(&e->cli->out, vxc_slice_of_string(VXC_ENTRY_LINE_END "\n"));
+    if (rv == 0) {
+        static const char end[] = VXC_ENTRY_LINE_END "\n";
+        const int code = vxc_buffer_append(&e->lines, end, sizeof end - 1);
+
+        rv = code != VXC_OK ? vxc_cli_fail_code(e->cli, code, "") : 0;
+        write_pieces(e);
     }
     return rv;
 }
@@ -120,8 +149,11 @@ int vxc_run_export(struct vxc_cli *cli, enum vxc_entry_kind kind)
              : kind == VXC_ENTRY_OF_COUNTERS ? vxc_source_list(&e.source, kind, &e, on_entry)
                                              : export_object(&e);
     }
+    if (rv == 0 && e.lines.size > 0 && !ferror(cli->out.file)) {
+        vxc_out_plain(&cli->out, vxc_buffer_slice(&e.lines));
+    }
     vxc_source_close(&e.source);
-    vxc_buffer_free(&e.line);
+    vxc_buffer_free(&e.lines);
     return rv;
 }
 

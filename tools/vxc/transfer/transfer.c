@@ -1,7 +1,7 @@
 /* Imports maps, sets, multimaps, counters and namespaces from JSON lines (entry_line.h).
  *
- * A restore validates its input (import/input.h), checks that the cluster will accept it
- * (import/check.h), removes what --replace names, and only then writes.
+ * An import validates its input (import/input.h) before it writes. A restore also checks that the
+ * cluster will accept it (import/check.h), and then removes what --replace names.
  *
  * Hundreds of writes are in flight in one session, so each takes effect exactly once, even across
  * server restarts. Where order matters, two writes to one key are never in flight together, so the
@@ -477,14 +477,11 @@ static int measure_line(void *data, const struct vxc_entry_line *line)
 static int check_and_run_import(struct import *import)
 {
     struct vxc_import_input *input = &import->input;
-    int rv = 0;
+    const bool is_restore = vxc_import_is_restore(input);
+    int rv = is_restore ? vxc_import_check_permission(input) : 0;
 
-    if (!input->is_stream) {
-        rv = vxc_import_check_permission(input);
-        rv =
-            rv != 0 ? rv : vxc_import_check_untagged_lines(&import->untagged_lines, &import->input);
-        rv = rv != 0 ? rv : vxc_import_check_capacity(input, import->size_at_most);
-    }
+    rv = rv != 0 ? rv : vxc_import_check_untagged_lines(&import->untagged_lines, input);
+    rv = rv != 0 || !is_restore ? rv : vxc_import_check_capacity(input, import->size_at_most);
     rv = rv != 0 ? rv : vxc_import_input_rewind(input);
     rv = rv != 0 ? rv : vxc_transfer_remove_existing(input, &import->has_removed);
     if (rv == 0 && import->has_removed) {

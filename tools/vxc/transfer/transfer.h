@@ -8,7 +8,8 @@
 
 #define VXC_IMPORT_PIPELINE_HELP "number of writes in flight, up to 4000; default 512"
 #define VXC_IMPORT_DETAILS                                                                         \
-    "With --replace, and for a namespace, input that is invalid or does not fit changes nothing. " \
+    "Input that is invalid or truncated changes nothing. With --replace, and for a namespace, "    \
+    "neither does input that does not fit. "                                                       \
     "With --type, keys and values may be any JSON, and key_type and value_type name their types. " \
     "An import is not atomic. If it stops, it prints the command that completes it."
 
