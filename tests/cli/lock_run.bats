@@ -53,9 +53,40 @@ lock_is_free() { # LOCK
     run=$!
     cli_wait_until test -e begun
     exits 0 vxc --yes session expire "$(vxc lock info lost -o json | jq .session)"
-    ends_with 143 "$run"
+    ends_with 4 "$run"
     grep -q 'the lock is lost' said
     all_are_gone left
+}
+
+@test "a command that exits with 0 on SIGTERM does not hide the loss of its lock" {
+    vxc lock run polite -- sh -c 'trap "exit 0" TERM; touch begun; sleep 1000 & wait' 3>&- &
+    run=$!
+    cli_wait_until test -e begun
+    exits 0 vxc --yes session expire "$(vxc lock info polite -o json | jq .session)"
+    ends_with 4 "$run"
+}
+
+@test "a loss that is noticed only after the command has ended is a failure" {
+    # shellcheck disable=SC2016 # for the inner shell
+    vxc lock run late --lease 1h -- sh -c 'echo $$ >command; until [ -e go ]; do sleep 0.02; done' 2>said 3>&- &
+    run=$!
+    cli_wait_until test -s command
+    keeper=$(child_called "$run" 'lock keeper')
+    kill -STOP "$keeper"
+    exits 0 vxc --yes session expire "$(vxc lock info late -o json | jq .session)"
+    touch go
+    cli_wait_until has_exited "$(cat command)"
+    kill -CONT "$keeper"
+    ends_with 4 "$run"
+    grep -q 'the lock is lost' said
+}
+
+@test "a release that fails within the lease keeps the status of the command" {
+    vxc lock run unreleased --lease 1h --timeout 1s -- kill -STOP "$(cli_node)" 2>said 3>&- &
+    cli_wait_until has_exited $!
+    kill -CONT "$(cli_node)"
+    ends_with 0 $!
+    grep -q 'cannot release the lock' said
 }
 
 @test "all ends when vxc is told to end, after the command had its time" {
@@ -116,7 +147,7 @@ lock_is_free() { # LOCK
     run=$!
     cli_wait_until test -e begun
     kill -STOP "$(child_called "$run" 'lock keeper')"
-    ends_with 143 "$run"
+    ends_with 4 "$run"
     grep -q 'the lock keeper process is not responding' said
     all_are_gone left
 }

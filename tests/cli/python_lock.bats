@@ -27,8 +27,7 @@ with lock('$2') as token:
 }
 
 @test "a lock that is lost raises an exception" {
-    with_lock 1 c 'os.system("vxc session expire --yes $(vxc session list | cut -f 1)")
-    os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOWAIT)' # until vxc has noticed
+    with_lock 1 c 'os.system("vxc session expire --yes $(vxc session list | cut -f 1)")'
     says 'RuntimeError: lock c was not acquired, or was lost'
 }
 

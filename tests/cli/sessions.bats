@@ -196,7 +196,7 @@ watch_into() { # FILE WATCH…
     exits 0 vxc session expire "$session" --yes
     status=0
     wait "$holder" || status=$?
-    [ "$status" -eq 143 ]
+    [ "$status" -eq 4 ]
     exits 0 vxc lock run expired --no-wait -- true
     exits 1 vxc session expire "$session" --yes
 }

@@ -131,7 +131,7 @@ while True:
     cli_start_node # vxc tries to release the lock before it exits
     status=0
     wait "$run" || status=$?
-    [ "$status" -eq 143 ]
+    [ "$status" -eq 4 ]
     measure transfer.lost_lock_cleanup_count "$(wc -l <cleaned)"
     grep -q 'the lock is lost' err
 }

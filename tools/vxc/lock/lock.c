@@ -307,8 +307,9 @@ const struct vxc_cli_command vxc_lock_commands[] = {
                 "VERTX_CLUSTER_FENCING_TOKEN, and releases the lock when the command exits. No "
                 "process that the command started outlives the lock: if the lock is lost or the "
                 "command exits, the remaining processes get SIGTERM and then SIGKILL.\n"
-                "Exits with the status of the command: 128 + N if signal N killed it, 126 if it "
-                "cannot be executed, and 127 if it is not found.",
+                "Exits with 4 if the lock was lost, and otherwise with the status of the command: "
+                "128 + N if signal N killed it, 126 if it cannot be executed, and 127 if it is not "
+                "found.",
      .example = "vxc lock run deploy -- ./deploy.sh\n"
                 "vxc lock run deploy --wait 30s -- ./deploy.sh production",
      .option_help =

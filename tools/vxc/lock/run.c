@@ -24,6 +24,7 @@ struct front_process {
     struct vxc_descendants_spared spared; /* children that predate the supervisor */
     bool is_subreaper;                    /* adopts the supervisor's orphans */
     bool sigterm_sent; /* to the command, because the supervisor is unresponsive */
+    bool lock_lost;    /* that has happened at least once */
     bool interrupted;  /* by Ctrl-C */
     int quit_signal;   /* a terminating signal received before the lock was acquired; 0 = none */
     uint64_t quit_deadline_ms; /* by then the supervisor must have left the lock's queue */
@@ -166,16 +167,13 @@ static void reap_children(pid_t command, int *result)
         return (int)(f->quit_deadline_ms - now_ms) + 1;
     }
     if (expiry_ms == 0 || atomic_load(&f->shared->lock_lost)) {
-        return -1; /* no lock yet, or the supervisor is handling its loss */
+        return -1; /* no command runs, or the supervisor is handling the loss */
     }
     if (now_ms < sigterm_at_ms) {
         f->sigterm_sent = false;
         return (int)(sigterm_at_ms - now_ms) + 1;
     }
-    if (now_ms >= expiry_ms) {
-        (void)kill(f->supervisor, SIGKILL); /* its exit wakes us up */
-        return -1;
-    }
+    f->lock_lost = true;
     if (!f->sigterm_sent) {
         f->sigterm_sent = true;
         (void)vxc_cli_fail(f->cli, 0,
@@ -183,6 +181,10 @@ static void reap_children(pid_t command, int *result)
                            "SIGTERM to the command");
         (void)vxc_descendants_signal(f->supervisor, SIGTERM, NULL,
                                      &signal_result); /* SIGKILL follows */
+    }
+    if (now_ms >= expiry_ms) {
+        (void)kill(f->supervisor, SIGKILL); /* its exit wakes us up */
+        return -1;
     }
     return (int)(expiry_ms - now_ms) + 1;
 }
@@ -195,7 +197,9 @@ static void reap_children(pid_t command, int *result)
         int status;
         const pid_t ended = waitpid(f->supervisor, &status, WNOHANG);
         if (ended == f->supervisor) {
-            return WIFEXITED(status) ? WEXITSTATUS(status) : kill_orphans(f);
+            const int result = WIFEXITED(status) ? WEXITSTATUS(status) : kill_orphans(f);
+
+            return f->lock_lost || atomic_load(&f->shared->lock_lost) ? VXC_EXIT_CONFLICT : result;
         }
         (void)poll(&poller, 1, check_supervisor(f)); /* the loop rechecks everything anyway */
         forward_signals(f);

@@ -36,6 +36,7 @@ struct supervisor {
     int status;
     bool command_stopped; /* by a signal, such as Ctrl-Z */
     bool childless;       /* all of the command's processes have exited */
+    bool ended_in_lease;  /* they did so before the lock counted as lost */
 
     bool lock_lost, front_died, has_leftovers; /* each is handled once */
     bool sigterm_sent, unkillable;
@@ -185,8 +186,8 @@ static void update_lease_deadlines(struct supervisor *s)
     if (silence_ms >= 0 && contact_mono_ms > s->contact_mono_ms + ROUNDING_MS) {
         s->contact_mono_ms = contact_mono_ms;
         s->contact_ms = vxc_lock_now_ms(s->shared) - (uint64_t)silence_ms;
-        atomic_store(&s->shared->expiry_ms, command_kill_deadline_ms(s));
         atomic_store(&s->shared->lost_at_ms, lock_presumed_lost_at_ms(s));
+        atomic_store(&s->shared->expiry_ms, command_kill_deadline_ms(s));
     }
 }
 
@@ -333,7 +334,37 @@ static int64_t poll_timeout_ms(const struct supervisor *s, uint64_t now_ms)
         }
     }
     s->cli->on_notice = NULL;
+    s->ended_in_lease = vxc_lock_now_ms(s->shared) < lock_presumed_lost_at_ms(s);
+    atomic_store(&s->shared->expiry_ms, 0); /* the release may outlast the lease */
     return s->status;
+}
+
+/* Releases the lock, and sets `lock_lost` unless it was held until the command had ended. Only the
+ * server knows of a loss in the last moment; if it does not respond, the lease decides. Returns
+ * whether the server may be reachable. */
+static bool release_lock(struct supervisor *s, uint64_t token)
+{
+    struct vxc_request release = vxc_request(VXC_CALL_LOCK_RELEASE);
+    struct vxc_reply reply = {0};
+    int rv = VXC_ESESSION;
+
+    if (s->lock_lost) {
+        return true;
+    }
+    release.name = vxc_text(s->cli->argv[0]);
+    release.id = token;
+    if (vxc_client_session(s->cli->client) != 0) {
+        rv = vxc_client_call(s->cli->client, &release, &reply);
+    }
+    const bool has_verdict = rv == VXC_OK || vxc_client_session(s->cli->client) == 0;
+
+    s->lock_lost = has_verdict ? !reply.found : !s->ended_in_lease;
+    vxc_reply_free(&reply);
+    if (s->lock_lost) {
+        (void)fprintf(stderr, "vxc: %s: the lock is lost: the command may have ended without it\n",
+                      s->cli->label);
+    }
+    return has_verdict;
 }
 
 /* Routes the forwarded signals to a signalfd; SIGCHLD and job control only once the command
@@ -427,11 +458,13 @@ static bool is_loopback_address(const char *address)
     if (rv == 0) {
         rv = start_and_supervise(s, wait, gate, signals);
     }
-    if (cli->client != NULL && vxc_client_session_close(cli->client) != VXC_OK) {
+    const bool may_close = !s->command_exited || release_lock(s, wait->token);
+
+    if (!may_close || (cli->client != NULL && vxc_client_session_close(cli->client) != VXC_OK)) {
         vxc_cli_print_message(cli, "%s: cannot release the lock; its lease expires within %u ms",
                               cli->label, wait->lease_ms);
     }
-    return rv;
+    return s->lock_lost ? VXC_EXIT_CONFLICT : rv;
 }
 
 int vxc_lock_supervise(struct vxc_cli *cli, struct vxc_lock_wait *wait,

@@ -43,8 +43,9 @@ enum vxc_lock_signal_target {
  * on this host. */
 uint64_t vxc_lock_now_ms(const struct vxc_lock_shared_memory *shared);
 
-/* Runs the supervisor: acquires the lock, runs the command and returns its exit status. `front` is
- * the parent process; `inherited` is the signal mask that the front started with. */
+/* Runs the supervisor: acquires the lock, runs the command and returns its exit status, or
+ * VXC_EXIT_CONFLICT if the lock was lost. `front` is the parent process; `inherited` is the
+ * signal mask that the front started with. */
 [[nodiscard]] int vxc_lock_supervise(struct vxc_cli *cli, struct vxc_lock_wait *wait,
                                      struct vxc_lock_shared_memory *shared, pid_t front,
                                      const sigset_t *inherited);
