@@ -219,3 +219,24 @@ watch_into() { # FILE WATCH…
     wait "$watcher" || status=$?
     [ "$status" -eq 130 ]
 }
+
+@test "no dump, log or message contains the secret of a session" {
+    local data=$BATS_FILE_TMPDIR/data handle secret encoded
+    handle=$(vxc -q lock acquire secretive --lease 5m | cut -f 2)
+    secret=${handle##*.}
+    encoded=$(python3 -c 'import base64, sys; print(base64.b64encode(bytes.fromhex(sys.argv[1])).decode())' "$secret")
+    vxc -q snapshot save secretive.snap
+    {
+        vxc dump
+        vxc dump --data "$data" --log
+        vxc site lost-writes --data "$data" --after 1
+        vxc snapshot export secretive.snap
+        vxc session list -o json
+        vxc top --once --every 100ms -o json
+        vxc lock release secretive "x$handle" || true
+        cat "$BATS_FILE_TMPDIR/node.log"
+    } >shown 2>&1
+    vxc lock release secretive "$handle"
+    grep -q '"op":"session open"' shown
+    exits 1 grep -F -e "$secret" -e "$encoded" shown
+}

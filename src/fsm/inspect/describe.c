@@ -302,7 +302,7 @@ static void add_fields(const struct vxc_command *command, bool has_lists, struct
         add_bytes_if_given(json, "key", command->key);
         add_bytes_if_given(json, "expect", command->expect);
     }
-    if (!has_lists) {
+    if (!has_lists && command->op != VXC_OP_SESSION_OPEN) { /* whose value is the secret */
         add_bytes_if_given(json, "value", command->value);
     }
 }

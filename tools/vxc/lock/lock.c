@@ -268,10 +268,10 @@ static int run_release(struct vxc_cli *cli)
 
     if (!parse_handle_numbers(&handle, numbers) ||
         vxc_text_hex_decode(handle, session.secret, SECRET_SIZE) != VXC_OK) {
+        /* A damaged handle may still contain the secret, so it is not shown. */
         return vxc_cli_fail(
             cli, VXC_EXIT_USAGE,
-            "invalid lock handle \"%s\": expected the handle that vxc lock acquire printed",
-            cli->argv[1]);
+            "invalid lock handle: expected the handle that vxc lock acquire printed");
     }
     rv = vxc_cli_ensure_client(cli);
     if (rv != 0) {
