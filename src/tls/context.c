@@ -9,6 +9,8 @@
 #include <stdio.h>
 #include <time.h>
 
+#define CHECK_POLICY "check the crypto policy of this host (openssl.cnf or OPENSSL_CONF)"
+
 static const char *const file_names[VXC_TLS_FILES] = {"ca.crt", "tls.crt", "tls.key"};
 enum { CA, OWN, KEY };
 
@@ -123,8 +125,9 @@ static bool is_client_without_certificate(const struct vxc_tls_context *context)
     (void)sk_X509_shift(issuers);
     ERR_clear_error();
     if (rv == 0 && SSL_CTX_use_cert_and_key(context->ssl, own, key, issuers, 1) != 1) {
-        rv = vxc_error_set(err, VXC_EINVAL, "%s/%s: %s", context->dir, file_names[OWN],
-                           vxc_tls_last_error());
+        rv = vxc_error_set(err, VXC_EINVAL,
+                           "%s/%s: OpenSSL rejects the certificate: %s; " CHECK_POLICY,
+                           context->dir, file_names[OWN], vxc_tls_last_error());
     }
     sk_X509_free(issuers);
     return rv;
@@ -174,25 +177,41 @@ static void find_expiry(struct vxc_tls_context *context)
     vxc_tls_certificate_display_name(first, context->expiry.name);
 }
 
-/* An intermediate CA in ca.crt is trusted without its root. A client's certificate may have any
+/* Groups, ciphers and signature algorithms stay as the host's OpenSSL configures them, so that its
+ * crypto policy and FIPS mode apply.
+ *
+ * An intermediate CA in ca.crt is trusted without its root. A client's certificate may have any
  * usage, because public CAs do not issue clientAuth; vxc_tls_verify_peer() checks a node's
  * usage. */
-static bool configure_ssl(SSL_CTX *ssl)
+[[nodiscard]] static int create_ssl(struct vxc_tls_context *context, struct vxc_error *err)
 {
-    X509_VERIFY_PARAM *rules = SSL_CTX_get0_param(ssl);
-    char groups[] = VXC_TLS_GROUPS; /* OpenSSL's macro casts away const */
+    SSL_CTX *ssl = context->ssl = SSL_CTX_new(TLS_method());
 
+    if (ssl == NULL) {
+        return vxc_error_set(err, VXC_EINVAL, "TLS: cannot initialize OpenSSL: %s; " CHECK_POLICY,
+                             vxc_tls_last_error());
+    }
+    X509_VERIFY_PARAM *rules = SSL_CTX_get0_param(ssl);
+    const long version_max = SSL_CTX_get_max_proto_version(ssl);
+
+    context->host_version_min = (int)SSL_CTX_get_min_proto_version(ssl);
+    if ((version_max != 0 && version_max < TLS1_3_VERSION) ||
+        (SSL_CTX_get_options(ssl) & SSL_OP_NO_TLSv1_3) != 0 ||
+        SSL_CTX_set_min_proto_version(ssl, TLS1_3_VERSION) != 1) {
+        return vxc_error_set(
+            err, VXC_EINVAL,
+            "TLS: version 1.3 is required, but disabled in OpenSSL; " CHECK_POLICY);
+    }
     (void)SSL_CTX_set_options(ssl, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION);
     (void)SSL_CTX_set_session_cache_mode(ssl, SSL_SESS_CACHE_OFF);
     SSL_CTX_set_verify(ssl, SSL_VERIFY_PEER, NULL);
     SSL_CTX_set_cert_verify_callback(ssl, vxc_tls_verify_peer, NULL);
-    return SSL_CTX_set_min_proto_version(ssl, TLS1_3_VERSION) == 1 &&
-           SSL_CTX_set_max_proto_version(ssl, TLS1_3_VERSION) == 1 &&
-           SSL_CTX_set1_groups_list(ssl, groups) == 1 &&
-           SSL_CTX_set_ciphersuites(ssl, VXC_TLS_CIPHERS) == 1 &&
-           SSL_CTX_set_num_tickets(ssl, 0) == 1 &&
-           X509_VERIFY_PARAM_set_flags(rules, X509_V_FLAG_PARTIAL_CHAIN) == 1 &&
-           X509_VERIFY_PARAM_set_purpose(rules, X509_PURPOSE_ANY) == 1;
+    return SSL_CTX_set_num_tickets(ssl, 0) == 1 &&
+                   X509_VERIFY_PARAM_set_flags(rules, X509_V_FLAG_PARTIAL_CHAIN) == 1 &&
+                   X509_VERIFY_PARAM_set_purpose(rules, X509_PURPOSE_ANY) == 1
+               ? 0
+               : vxc_error_set(err, VXC_EINVAL, "TLS: cannot set the rules of verification: %s",
+                               vxc_tls_last_error());
 }
 
 int vxc_tls_context_create(const char *dir, enum vxc_tls_side side, struct vxc_tls_context **out,
@@ -209,10 +228,8 @@ int vxc_tls_context_create(const char *dir, enum vxc_tls_side side, struct vxc_t
     }
     ERR_clear_error();
     context->side = side;
-    context->ssl = SSL_CTX_new(TLS_method());
-    rv = context->ssl != NULL && configure_ssl(context->ssl)
-             ? read_files(context, &key, err)
-             : vxc_error_set(err, VXC_ENOMEM, "TLS: %s", vxc_tls_last_error());
+    rv = create_ssl(context, err);
+    rv = rv != 0 ? rv : read_files(context, &key, err);
     rv = rv != 0 ? rv : install_certificates(context, key, err);
     if (rv == 0) {
         find_expiry(context);

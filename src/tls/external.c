@@ -5,20 +5,10 @@
 #include <openssl/err.h>
 #include <stdio.h>
 
-#define EXTERNAL_GROUPS VXC_TLS_GROUPS ":P-384:P-521:X448"
-
-/* Third-party clients may be restricted to groups or a cipher that our own never need. */
 struct ssl_st *vxc_tls_external_create_ssl(const struct vxc_tls_context *context)
 {
-    char groups[] = EXTERNAL_GROUPS; /* OpenSSL's macro casts away const */
     SSL *ssl = SSL_new(context->ssl);
 
-    if (ssl != NULL &&
-        (SSL_set1_groups_list(ssl, groups) != 1 ||
-         SSL_set_ciphersuites(ssl, VXC_TLS_CIPHERS ":TLS_AES_128_CCM_SHA256") != 1)) {
-        SSL_free(ssl);
-        ssl = NULL;
-    }
     ERR_clear_error();
     return ssl;
 }
@@ -57,7 +47,8 @@ bool vxc_tls_external_verify_client(const struct vxc_tls_context *context, const
     vxc_tls_format_subject_alt_names(leaf, peer->names, sizeof peer->names);
     if (!vxc_tls_fingerprint(leaf, peer->fingerprint) ||
         !vxc_tls_key_fingerprint(leaf, peer->key)) {
-        (void)snprintf(peer->problem, sizeof peer->problem, "out of memory");
+        (void)snprintf(peer->problem, sizeof peer->problem, "cannot compute its fingerprint: %s",
+                       vxc_tls_last_error());
     }
     ERR_clear_error();
     return true;
@@ -73,12 +64,13 @@ void vxc_tls_external_shutdown(struct ssl_st *ssl)
 
 int vxc_tls_external_allow_tls12(struct vxc_tls_context *context, struct vxc_error *err)
 {
-    char groups[] = EXTERNAL_GROUPS;
+    const int version =
+        context->host_version_min > TLS1_2_VERSION ? context->host_version_min : TLS1_2_VERSION;
 
     /* A proxy may omit close_notify. Truncated JSON is detected anyway. */
     (void)SSL_CTX_set_options(context->ssl, SSL_OP_IGNORE_UNEXPECTED_EOF);
-    return SSL_CTX_set_min_proto_version(context->ssl, TLS1_2_VERSION) == 1 &&
-                   SSL_CTX_set1_groups_list(context->ssl, groups) == 1
+    return SSL_CTX_set_min_proto_version(context->ssl, version) == 1
                ? 0
-               : vxc_error_set(err, VXC_ENOMEM, "TLS: %s", vxc_tls_last_error());
+               : vxc_error_set(err, VXC_EINVAL, "TLS: cannot allow version 1.2: %s",
+                               vxc_tls_last_error());
 }

@@ -29,8 +29,8 @@ bool vxc_tls_external_verify_client(const struct vxc_tls_context *context, const
 /* Sends close_notify if the connection is intact and that does not block. */
 void vxc_tls_external_shutdown(struct ssl_st *ssl);
 
-/* Lets a new client context also negotiate TLS 1.2 and more groups. The rules of trust stay the
- * same. VXC_ENOMEM. */
+/* Lets a new client context also negotiate TLS 1.2, if the host's policy allows it. The rules of
+ * trust stay the same. VXC_EINVAL. */
 [[nodiscard]] int vxc_tls_external_allow_tls12(struct vxc_tls_context *context,
                                                struct vxc_error *err);
 

@@ -12,7 +12,7 @@ const char *vxc_tls_last_error(void)
 {
     const char *reason = ERR_reason_error_string(ERR_peek_last_error());
 
-    return reason == NULL ? "out of memory" : reason;
+    return reason == NULL ? "OpenSSL gives no reason" : reason;
 }
 
 [[nodiscard]] static int read_all(int fd, struct vxc_buffer *text)

@@ -125,10 +125,13 @@ int vxc_tls_stream_create(const struct vxc_tls_context *context, const char *nam
     }
     if (bio == NULL || stream->ssl == NULL || (name != NULL && !require_peer_name(stream, name)) ||
         (context->is_dialer && !offer_member_alpn(stream))) {
+        const int rv = vxc_error_set(err, VXC_ENOMEM, "TLS: cannot create a connection: %s",
+                                     stream == NULL ? "out of memory" : vxc_tls_last_error());
+
         BIO_free(bio);
         vxc_tls_stream_free(stream);
         ERR_clear_error();
-        return vxc_error_set(err, VXC_ENOMEM, "TLS: out of memory");
+        return rv;
     }
     BIO_set_data(bio, stream);
     BIO_set_init(bio, 1);
@@ -305,7 +308,8 @@ static void clear_errors(void)
     return rv;
 }
 
-[[nodiscard]] static int fail(struct vxc_tls_stream *stream, struct vxc_error *err)
+[[nodiscard]] static int fail(struct vxc_tls_stream *stream, const char *step,
+                              struct vxc_error *err)
 {
     const unsigned long code = ERR_peek_error();
     const int reason = ERR_GET_REASON(code);
@@ -322,6 +326,10 @@ static void clear_errors(void)
         return vxc_error_set(err, VXC_EPROTO, "%s (TLS alert: %s)",
                              alert == SSL_AD_PROTOCOL_VERSION
                                  ? "the remote side does not support TLS 1.3 or does not use TLS"
+                             : alert == SSL_AD_HANDSHAKE_FAILURE ||
+                                     alert == SSL_AD_INSUFFICIENT_SECURITY
+                                 ? "the remote side rejected the handshake; the crypto policies of "
+                                   "both hosts must have algorithms in common"
                                  : "the remote side rejected the connection",
                              SSL_alert_desc_string_long(alert));
     }
@@ -329,7 +337,7 @@ static void clear_errors(void)
         (reason == SSL_R_WRONG_VERSION_NUMBER || reason == SSL_R_PACKET_LENGTH_TOO_LONG)) {
         return vxc_error_set(err, VXC_EPROTO, "the remote side does not use TLS");
     }
-    return vxc_error_set(err, VXC_EPROTO, "TLS: %s", vxc_tls_last_error());
+    return vxc_error_set(err, VXC_EPROTO, "TLS: %s failed: %s", step, vxc_tls_last_error());
 }
 
 int vxc_tls_handshake(struct vxc_tls_stream *stream, struct vxc_slice *in, struct vxc_buffer *out,
@@ -343,8 +351,9 @@ int vxc_tls_handshake(struct vxc_tls_stream *stream, struct vxc_slice *in, struc
     stream->out = out;
     done = SSL_do_handshake(stream->ssl);
     if (done != 1) {
-        rv =
-            SSL_get_error(stream->ssl, done) == SSL_ERROR_WANT_READ ? VXC_EBUSY : fail(stream, err);
+        rv = SSL_get_error(stream->ssl, done) == SSL_ERROR_WANT_READ
+                 ? VXC_EBUSY
+                 : fail(stream, "the handshake", err);
     }
     *in = stream->in;
     stream->out = NULL;
@@ -375,7 +384,7 @@ int vxc_tls_decrypt(struct vxc_tls_stream *stream, struct vxc_slice *in, void *t
             }
             rv = why == SSL_ERROR_ZERO_RETURN
                      ? vxc_error_set(err, VXC_ECLOSED, "connection closed by the remote side")
-                     : fail(stream, err);
+                     : fail(stream, "decryption", err);
         }
     }
     *in = stream->in;
@@ -414,7 +423,7 @@ int vxc_tls_encrypt(struct vxc_tls_stream *stream, struct vxc_slice bytes, struc
     rekey_if_due(stream, bytes.size);
     stream->out = out;
     if (SSL_write_ex(stream->ssl, bytes.data, bytes.size, &written) != 1) {
-        rv = fail(stream, err);
+        rv = fail(stream, "encryption", err);
         clear_errors();
     }
     stream->out = NULL;

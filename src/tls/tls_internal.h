@@ -15,9 +15,6 @@
 #define VXC_TLS_HOST_FLAGS                                                                         \
     (X509_CHECK_FLAG_NEVER_CHECK_SUBJECT | X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS)
 
-#define VXC_TLS_GROUPS  "X25519:P-256"
-#define VXC_TLS_CIPHERS "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256"
-
 /* ---- chain.c ---- */
 
 struct vxc_tls_chain {
@@ -51,9 +48,10 @@ enum { VXC_TLS_FILES = 3 }; /* ca.crt, tls.crt, tls.key */
 struct vxc_tls_context {
     SSL_CTX *ssl;
     enum vxc_tls_side side;
-    bool is_dialer;                        /* for a member's outgoing peer connections */
-    char *dir;                             /* as given, for messages */
-    char *absolute_dir;                    /* for later checks of the files */
+    int host_version_min; /* the lowest TLS version that the host's policy allows; 0 = any */
+    bool is_dialer;       /* for a member's outgoing peer connections */
+    char *dir;            /* as given, for messages */
+    char *absolute_dir;   /* for later checks of the files */
     struct stat file_stats[VXC_TLS_FILES]; /* as last read; st_ino 0 = missing */
     STACK_OF(X509) * ca;
     STACK_OF(X509) * own; /* all of tls.crt; NULL = none */

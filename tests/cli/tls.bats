@@ -158,3 +158,43 @@ adds_member_with_tls() {
     output=$(xargs <<<"$output") # unquotes a path with spaces
     prints "vxcd --data ./vxc-data-$id --node-id $id --tls $CERTS/node --port ${NOWHERE##*:} --join $VERTX_CLUSTER_ENDPOINTS"
 }
+
+# policy FILE LINE…: writes an OpenSSL configuration with this crypto policy.
+policy() {
+    printf '%s\n' 'openssl_conf = init' '[init]' 'ssl_conf = ssl' '[ssl]' 'system_default = policy' '[policy]' \
+        "${@:2}" >"$1"
+}
+
+agrees_to() { # ADDRESS OPTION…
+    OPENSSL_CONF=/dev/null openssl s_client -brief -connect "$@" </dev/null 2>&1 | grep -q '^Ciphersuite'
+}
+
+@test "every port and vxc follow the crypto policy of the host" {
+    local port admin node
+    policy strict.cnf 'Groups = P-384' 'Ciphersuites = TLS_AES_256_GCM_SHA384'
+    read -r -d '' port admin < <(free_ports 2) || true
+    OPENSSL_CONF=$PWD/strict.cnf timeout "$hang_seconds" \
+        vxcd --data strict --port "$port" --admin "0.0.0.0:$admin" >strict.log 2>&1 3>&- &
+    node=$!
+    cli_wait_until grep -q '^listening' strict.log
+    for address in "127.0.0.1:$port" "127.0.0.1:$admin"; do
+        agrees_to "$address" -groups P-384
+        exits 1 bash -c "$(declare -f agrees_to); agrees_to $address -groups X25519"
+        exits 1 bash -c "$(declare -f agrees_to); agrees_to $address -ciphersuites TLS_AES_128_GCM_SHA256"
+    done
+    OPENSSL_CONF=$PWD/strict.cnf exits 0 vxc -e "127.0.0.1:$port" --tls "$CERTS/admin" ping
+    policy other.cnf 'Groups = X25519'
+    OPENSSL_CONF=$PWD/other.cnf eventually_exits 3 'crypto policies of both hosts' \
+        vxc -e "127.0.0.1:$port" --tls "$CERTS/admin" --timeout 1s ping
+    kill "$node"
+    wait "$node"
+}
+
+@test "a policy that rules out TLS 1.3 or the certificate is named at startup" {
+    policy old.cnf 'MaxProtocol = TLSv1.2'
+    OPENSSL_CONF=$PWD/old.cnf exits 2 vxcd --data never
+    says 'version 1.3 is required, but disabled in OpenSSL; check the crypto policy'
+    policy strong.cnf 'CipherString = DEFAULT:@SECLEVEL=4'
+    OPENSSL_CONF=$PWD/strong.cnf exits 2 vxc --tls "$CERTS/admin" ping
+    says 'OpenSSL rejects the certificate: ee key too small'
+}
