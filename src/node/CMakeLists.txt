@@ -3,8 +3,8 @@ vxc_layer(node
     SOURCES access.c address.c assembly.c banner.c memory.c node.c node_invariant.c site.c tls.c
         backup/backup.c backup/directory.c backup/history.c backup/local_view.c backup/make.c backup/membership.c
         backup/node_link.c backup/record.c backup/report.c backup/retention.c backup/schedule.c
-        config/changes.c config/check.c config/config.c config/inspect.c config/load.c config/names.c config/paths.c
-        config/sources.c config/struct.c config/warnings.c
+        config/changes.c config/check.c config/config.c config/inspect.c config/load.c config/mistakes.c config/names.c
+        config/paths.c config/sources.c config/struct.c
         data/clock_file.c data/corruption.c data/discard.c data/endpoint_file.c data/identity.c data/lost_writes.c
         data/open.c data/restore.c data/rollback.c data/save.c data/snapshot_download.c data/state_format.c
         data/storage_summary.c data/unused.c

@@ -34,11 +34,6 @@ static void free_unstarted_node(struct vxc_node *n)
     return rv;
 }
 
-static void log_config_warning(void *data, const char *option, const char *text)
-{
-    vxc_logger_event(data, VXC_LOGGED_CONFIG_WARNING, "option=%s warning=\"%s\"", option, text);
-}
-
 int vxc_node_create_from_config(const struct vxc_config *config, struct vxc_node **out,
                                 struct vxc_error *err)
 {
@@ -62,7 +57,6 @@ int vxc_node_create_from_config(const struct vxc_config *config, struct vxc_node
     n->clock = vxc_clock_system();
     n->identity.lock_descriptor = -1;
     n->founding.options = &n->options;
-    vxc_config_warnings(config, &n->logger, log_config_warning);
     vxc_status_probe_init(&n->probe, n);
     rv = init_unstarted_node(n, config, err);
     if (rv != 0) {

@@ -61,13 +61,13 @@ END
     says 'bad.conf:5: refusing to listen on 0.0.0.0'
     says 'bad.conf:6: --heartbeat 400 is more than half of --election-timeout 500'
     says 'bad.conf:7: log-format: "xml" is not one of text|json'
-    says 'warning: bad.conf:9: node-id: also set on line 8'
+    says 'bad.conf:9: node-id: line 8 sets another value'
     says 'bad.conf:10: --admin 0.0.0.0:7402: a non-loopback address requires TLS'
     says 'bad.conf:11: --advertise: '
     exits 2 vxc config check bad.conf -o json
     says_nothing
     [ "$(jq -r '[.[] | .kind] | group_by(.) | map("\(.[0]) \(length)") | join(" ")' <<<"$output")" = \
-        'error 9 warning 1' ]
+        'error 10' ]
     # vxcd does not parse a line that a flag overrides.
     printf 'port = none\n' >bad.conf
     exits 0 vxc config check bad.conf -- --port 7400
@@ -82,7 +82,7 @@ has_started_or_exited() {
 # Their output is in check.log and node.log.
 verdicts() {
     local checked=0 started=0 pid
-    printf 'data = data\n%b\n' "$1" >case.conf
+    printf '%b\n' "$1" >case.conf
     rm -f node.log
     vxc config check case.conf -- "${@:2}" >check.log 2>&1 || checked=$?
     vxcd --config case.conf "${@:2}" >node.log 2>&1 3>&- &
@@ -102,9 +102,9 @@ both_exit() { # STATUS LINES [FLAG…]
 
 @test "check and vxcd accept and reject the same configurations" {
     cd "$BATS_TEST_TMPDIR"
-    both_exit 0 'memory = 4Gi\ntimeout = 30min\nclean-cache-mib = 1G'
+    both_exit 0 'data = data\nmemory = 4Gi\ntimeout = 30min\nclean-cache-mib = 1G'
     both_exit 0 'memory = 1.5G\nelection-timeout = 0.1s'
-    both_exit 0 'port = none\nport = 0\ntimeout = never' --timeout 1s
+    both_exit 0 'port = 0\nport = 0\ntimeout = never' --timeout 1s
     VERTX_CLUSTER_MEMORY=1Gi both_exit 0 'memory = lots'
     mkdir data/backups certs
     touch file certs/{ca.crt,tls.crt,tls.key}
@@ -112,26 +112,46 @@ both_exit() { # STATUS LINES [FLAG…]
     for lines in 'memory = 4Gx' 'memory = 1K' 'timeout = 2hours' 'port = 0\nport = none' 'prt = 1' '[node' \
         'heartbeat = 0.4s' 'host = 0.0.0.0' 'admin = nowhere' 'initial-cluster = 2=127.0.0.1:1' \
         'port = 2\ninitial-cluster = 1=127.0.0.1:1' 'data = file' 'data = file/below' 'backup = file' \
-        'backup = data/backups' 'secret-file = secret' 'tls = certs'; do
+        'data = data\nbackup = ./data/backups' 'secret-file = secret' 'tls = certs'; do
         both_exit 2 "$lines"
     done
 }
 
-@test "check and vxcd print the same warnings" {
+both_reject() { # TEXT LINES [FLAG…]
+    both_exit 2 "${@:2}"
+    grep -F -- "$1" check.log
+    grep -F -- "$1" node.log
+}
+
+@test "a setting that is ambiguous, misspelled or ignored is an error with a remedy" {
     cd "$BATS_TEST_TMPDIR"
-    warnings() { # LINES: the options that both warn of
-        verdicts "$1" >/dev/null
-        sed -n '/also set on line/d;s/^warning: case.conf:[0-9]*: //p' check.log >checked
-        sed -n 's/.*config_warning.* warning="\(.*\)"$/\1/p' node.log | diff - checked && cut -d: -f1 checked | xargs
-    }
-    [ "$(warnings 'backup = s3://bucket/vxc\nbackup-every = 3600')" = 'backup backup-every' ]
-    grep -q 'every 3.6 s' checked
+    for number in 3600 59000 86400 432000; do
+        both_reject "backup-every: $number needs a unit: write ${number}s" "backup = b\nbackup-every = $number"
+    done
+    both_reject '--timeout: 300 needs a unit' '# none' --timeout 300
+    both_reject 'backup: URLs are not supported' 'backup = s3://bucket/vxc'
+    both_reject 'data: ~ is not expanded' 'data = ~/data'
     # shellcheck disable=SC2016 # the file has no variables
-    [ "$(warnings 'data = ~/data\ntls = https://vault/tls\nsecret-file = $HOME/secret')" = 'data tls secret-file' ]
-    [ "$(warnings 'backup = data/backups\nbackup-every = 86400')" = 'backup backup-every' ]
-    [ "$(warnings 'backup = data-backups\nbackup-every = 59000')" = backup-every ]
-    [ "$(warnings 'backup = ./~\nbackup-every = 60000')" = '' ]
-    [ "$(warnings 'backup-every = 3600ms')" = '' ]
+    both_reject 'secret-file: variables are not expanded' 'secret-file = $HOME/secret'
+    both_reject 'is inside the data directory' 'data = new\nbackup = new/backups'
+    both_reject '--backup-every has no effect without --backup' 'backup-every = 1h'
+    both_reject 'memory: line 1 sets another value' 'memory = 1G\nMEMORY = 2G' --memory 1G
+    both_reject '--join is given twice' '# none' --join 127.0.0.1:1 --join 127.0.0.1:2
+    both_reject '--config is given twice' '# none' --config /dev/null
+    VERTX_CLUSTER_REQUIREAUTH=true both_reject 'did you mean VERTX_CLUSTER_REQUIRE_AUTH?' '# none'
+    : >empty.conf
+    exits 2 vxc config check empty.conf
+    exits 2 vxcd --config empty.conf
+    says 'empty.conf: the file is empty'
+}
+
+@test "plausible milliseconds, precedence and unrelated variables are no errors" {
+    cd "$BATS_TEST_TMPDIR"
+    both_exit 0 'backup = ./~\nbackup-every = 60000\ntimeout = 1500'
+    both_exit 0 'backup = b\nbackup-every = 3600' --backup-every 3600000
+    both_exit 0 'backup = b\nbackup-every = 3600ms' --backup '' --memory 1G --memory 2G
+    VERTX_CLUSTER_SERVICE_HOST=10.0.0.1 VERTX_CLUSTER_ENDPOINT=a:1 VERTX_CLUSTER_NAME=shop both_exit 0 '# none'
+    [ "$(grep -c warning check.log)" -eq 0 ]
 }
 
 @test "check passes what vxcd takes, and warns of files that are not here" {
@@ -162,15 +182,10 @@ both_exit() { # STATUS LINES [FLAG…]
     cli_stop_node
 }
 
-@test "a misspelt variable is told at the start, and a client's is not" {
-    VERTX_CLUSTER_HEARTBAET=50 VERTX_CLUSTER_ENDPOINTS=$NOWHERE VERTX_CLUSTER_SERVICE_HOST=10.0.0.1 \
-        vxcd --data "$BATS_FILE_TMPDIR/data" >"$BATS_FILE_TMPDIR/node.log" 2>&1 3>&- &
-    echo $! >"$BATS_FILE_TMPDIR/pid"
-    cli_wait_until cli_node_is_ready
-    cli_stop_node
-    grep -q 'VERTX_CLUSTER_HEARTBAET is not a vxcd variable; did you mean VERTX_CLUSTER_HEARTBEAT?' \
-        "$BATS_FILE_TMPDIR/node.log"
-    [ "$(grep -c 'not a vxcd variable' "$BATS_FILE_TMPDIR/node.log")" -eq 1 ]
+@test "vxc rejects a misspelling of its own variables" {
+    VERTX_CLUSTER_NAMSPACE=shop exits 2 vxc -e "$NOWHERE" map put m k v
+    says 'did you mean VERTX_CLUSTER_NAMESPACE?'
+    VERTX_CLUSTER_HEARTBAET=50 exits 3 vxc -e "$NOWHERE" --timeout 100ms ping
 }
 
 # The tables of the page are these rows: when this fails, its output is what the page has to say.

@@ -11,10 +11,11 @@ kill_all() {
 }
 at_exit kill_all
 
-# start LABEL [OPTION…]: does not wait.
+# start LABEL [OPTION…]: does not wait. A leading --discover replaces the one that begins `options`.
 start() {
-    local label=$1 address
+    local label=$1 address options=("${options[@]}")
     shift
+    [[ ${1-} != --discover || ${options[0]-} != --discover ]] || options=("${options[@]:2}")
     address=$(address_of "$label")
     : >"$work/$label.log"
     vxcd --data "$work/$label" --host "${address%:*}" --port "${address##*:}" "${options[@]}" "$@" \

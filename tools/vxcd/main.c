@@ -111,20 +111,6 @@ static void log_ready(struct vxc_node *node, const struct vxc_config *config)
                      vxc_config_is_plaintext(config) ? host : "-", stats.ready_ms);
 }
 
-/* An unknown environment variable is only a warning: it may belong to another program. */
-static void on_unknown_variable(void *data, const char *text)
-{
-    vxc_logger_event(data, VXC_LOGGED_VARIABLE_UNKNOWN, "why=\"%s\"", text);
-}
-
-static void log_unknown_variables(const struct vxc_config *config)
-{
-    struct vxc_logger logger;
-
-    vxc_config_init_logger(config, VXC_LOG_WARN, &logger);
-    vxc_config_report_unknown_variables(&logger, on_unknown_variable);
-}
-
 /* Prints the startup banner, whose last line reports readiness. */
 static void print_banner(struct vxc_node *node, const struct vxc_config *config)
 {
@@ -152,10 +138,6 @@ static void print_banner(struct vxc_node *node, const struct vxc_config *config)
     if (stats.members != 1) {
         print_line(STDOUT_FILENO, "cluster: %s%" PRIu64 " members",
                    stats.members == 0 ? "joining, " : "", stats.members);
-    }
-    if (config->file_is_empty) {
-        print_line(STDOUT_FILENO, "warning: the --config file is empty: options that are not set "
-                                  "elsewhere use their defaults");
     }
     if (vxc_config_is_plaintext(config)) {
         print_line(STDOUT_FILENO,
@@ -257,7 +239,6 @@ int main(int argc, char **argv)
     }
     rv = load_options(argc, argv, &config, &err);
     if (rv != 0) {
-        log_unknown_variables(&config); /* a misspelled variable may explain the error */
         return fail(rv, err.text);
     }
     if (config.help) {
@@ -269,7 +250,6 @@ int main(int argc, char **argv)
         return 0;
     }
     reload_init(argc, argv, &config);
-    log_unknown_variables(&config);
     signals_configure_logger(&config);
     rv = prepare_process(&config, &err);
     rv = rv != 0 ? rv : owner_lock_start_monitor(&config, &err);

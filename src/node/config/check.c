@@ -249,7 +249,10 @@ int vxc_config_check_admin(const char *address, bool has_tls, struct vxc_error *
                              "to 253 letters, digits and -_.@:/",
                              config->admin_name);
     }
-    return 0;
+    if (strcmp(o->name, "backup") == 0) {
+        return vxc_config_check_backup_path(config->backup, config->data, err);
+    }
+    return vxc_option_check_effect(o, config, err);
 }
 
 /* ---- heartbeat and election timeout ---- */

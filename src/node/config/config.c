@@ -151,6 +151,9 @@ int vxc_option_set(struct vxc_config *config, const struct vxc_option *o, const 
                                  "%s: the value is empty; specify a value or omit the option",
                                  where);
         }
+        if ((o->traits & PATH) != 0 && vxc_option_check_path(where, value, err) != 0) {
+            return VXC_EINVAL;
+        }
         if (strlen(value) >= VXC_CONFIG_TEXT_MAX) {
             return vxc_error_set(err, VXC_EINVAL, "%s: the value is longer than %d bytes", where,
                                  VXC_CONFIG_TEXT_MAX - 1);

@@ -39,12 +39,10 @@ struct vxc_config {
     /* The remaining fields are not user options. */
     char *texts;                       /* owned: one allocation with all string values */
     uint8_t given_by[VXC_OPTIONS_MAX]; /* enum vxc_option_source of each row of the table */
-    bool lacks_unit[VXC_OPTIONS_MAX];  /* the option was given as digits only */
     /* Set by vxcd, which serves `admin`, handles --help and --version, owns the format of stderr
      * and never changes its working directory. */
     bool is_vxcd;
     const char *peers_refusal; /* why this node must be the only member; NULL = it need not be */
-    bool file_is_empty;        /* the --config file is empty, perhaps by truncation */
     bool help;
     bool version;
     void *data_of_log;
@@ -83,18 +81,9 @@ struct vxc_cluster_address_list;
 [[nodiscard]] int vxc_config_check(const struct vxc_config *config,
                                    struct vxc_cluster_address_list *spec, struct vxc_error *err);
 
-/* Calls back for each setting that is valid but probably a mistake. */
-void vxc_config_warnings(const struct vxc_config *config, void *data,
-                         void (*on_warning)(void *data, const char *option, const char *text));
-
 /* VXC_EINVAL if `backup` exists and is not a directory, or is inside `data`. May block. */
 [[nodiscard]] int vxc_config_check_backup_directory(const char *backup, const char *data,
                                                     struct vxc_error *err);
-
-/* Calls back with a warning for each VERTX_CLUSTER_ environment variable that is unknown or
- * ignored. */
-void vxc_config_report_unknown_variables(void *data,
-                                         void (*on_unknown)(void *data, const char *text));
 
 /* Prints the options with defaults and environment variables. */
 void vxc_config_help(FILE *out);

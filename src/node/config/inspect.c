@@ -135,7 +135,6 @@ struct config_inspection {
     const struct vxc_config_inspect_callbacks *viewer;
     struct vxc_config *config;
     struct vxc_raw_options given;
-    unsigned lines[VXC_OPTIONS_MAX]; /* each option's last line in the file; 0 = absent */
     bool is_valid;
 };
 
@@ -173,7 +172,6 @@ static int on_line(void *data, unsigned line, const char *name, const char *valu
 {
     struct config_inspection *v = data;
     const struct vxc_option *o = name == NULL ? NULL : vxc_option_find_any_spelling(name);
-    size_t at;
     char where[VXC_ERROR_TEXT_MAX];
 
     (void)snprintf(where, sizeof where, "%s:%u", v->given.path, line);
@@ -186,24 +184,12 @@ static int on_line(void *data, unsigned line, const char *name, const char *valu
         report_problem(v, true, "%s", err->text);
         return 0;
     }
-    at = (size_t)(o - vxc_option_table);
-    if (v->lines[at] != 0) {
-        report_problem(v, false, "%s: %s: also set on line %u; this line takes precedence", where,
-                       o->name, v->lines[at]);
-    }
-    v->lines[at] = line;
-    if (v->given.options[at].rank == BY_FILE) {
-        warn_if_invalid(v, o, v->given.options[at].line, v->given.options[at].value);
-    } else if (v->given.options[at].rank > BY_FILE) {
+    if (vxc_raw_options_record_file_line(&v->given, o, line, value, err) != 0) {
+        report_problem(v, true, "%s", err->text);
+    } else if (v->given.options[o - vxc_option_table].rank > BY_FILE) {
         warn_if_invalid(v, o, line, value);
     }
-    vxc_raw_options_record_file_line(&v->given, o, line, value);
     return 0;
-}
-
-static void on_unknown_variable(void *data, const char *text)
-{
-    report_problem(data, false, "%s", text);
 }
 
 static void read_all_sources(struct config_inspection *v, int argc, char **argv,
@@ -214,45 +200,32 @@ static void read_all_sources(struct config_inspection *v, int argc, char **argv,
     if (vxc_raw_options_record_flags(&v->given, argc, argv, v->config, &err) != 0) {
         report_problem(v, true, "%s", err.text);
     }
-    vxc_config_report_unknown_variables(v, on_unknown_variable);
+    (void)vxc_config_check_variables(v->given.collector, &err); /* errors go to the collector */
     vxc_raw_options_record_environment(&v->given, false);
     if (v->given.path == NULL) {
         return;
     }
-    if (vxc_settings_read_past_errors(v->given.path, text, on_line, v, &err) != 0) {
+    if (vxc_settings_read_past_errors(v->given.path, text, on_line, v, &err) != 0 ||
+        vxc_raw_options_check_file(&v->given, text, &err) != 0) {
         report_problem(v, true, "%s", err.text);
-    } else if (text->size == 1 &&
-               strcmp(v->given.path, "/dev/null") != 0) { /* only the terminating NUL */
-        report_problem(v, false, "%s: the file is empty; it may have been truncated",
-                       v->given.path);
     }
 }
 
 /* Prefixes the text with the origin of the first of these options that was given. */
-static void report_with_origin(struct config_inspection *v, bool is_fatal, const char *const *names,
-                               const char *text)
+static void on_error(void *data, const char *const *names, const char *text)
 {
+    struct config_inspection *v = data;
     char origin[VXC_ERROR_TEXT_MAX];
 
     for (; names != NULL && *names != NULL; names++) {
         if (vxc_raw_options_source_of(&v->given, *names) != NOT_GIVEN) {
             vxc_raw_options_describe_source(&v->given, vxc_option_find(*names, strlen(*names)),
                                             origin);
-            report_problem(v, is_fatal, "%s: %s", origin, text);
+            report_problem(v, true, "%s: %s", origin, text);
             return;
         }
     }
-    report_problem(v, is_fatal, "%s", text);
-}
-
-static void on_error(void *data, const char *const *options, const char *text)
-{
-    report_with_origin(data, true, options, text);
-}
-
-static void on_warning(void *data, const char *option, const char *text)
-{
-    report_with_origin(data, false, (const char *const[]){option, NULL}, text);
+    report_problem(v, true, "%s", text);
 }
 
 /* ---- the files that options name ---- */
@@ -312,6 +285,7 @@ static void check_directories(struct config_inspection *v)
         report_file_problem(v, "data", false, err.text);
     }
     if (v->config->backup[0] != '\0' &&
+        vxc_config_check_backup_path(v->config->backup, data, NULL) == 0 && /* not reported yet */
         vxc_config_check_backup_directory(v->config->backup, data, &err) != 0) {
         on_error(v, (const char *const[]){"backup", NULL}, err.text);
     }
@@ -350,7 +324,6 @@ bool vxc_config_inspect(int argc, char **argv, const struct vxc_config_inspect_c
     read_all_sources(&v, argc, argv, &text);
     (void)vxc_raw_options_apply_all(&v.given, &config, &err); /* errors go to the collector */
     (void)vxc_config_check_all(&config, &collector, &err);
-    vxc_config_warnings(&config, &v, on_warning);
     check_credentials(&v);
     check_directories(&v);
     report_values(&v);

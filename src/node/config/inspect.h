@@ -4,6 +4,8 @@
 #ifndef VXC_NODE_CONFIG_INSPECT_H
 #define VXC_NODE_CONFIG_INSPECT_H
 
+#include "base/error.h"
+
 #include <stddef.h>
 #include <stdint.h>
 
@@ -47,5 +49,7 @@ bool vxc_config_describe(size_t index, struct vxc_config_description *descriptio
 
 /* Whether clients or vxc read this environment variable. */
 bool vxc_config_is_client_variable(const char *variable);
+/* VXC_EINVAL if a variable that vxc reads is misspelled. */
+[[nodiscard]] int vxc_config_check_vxc_variables(struct vxc_error *err);
 
 #endif

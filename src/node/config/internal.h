@@ -2,6 +2,7 @@
 #ifndef VXC_NODE_CONFIG_INTERNAL_H
 #define VXC_NODE_CONFIG_INTERNAL_H
 
+#include "base/bytes.h"
 #include "node/config/config.h"
 
 #include <stddef.h>
@@ -93,23 +94,43 @@ struct vxc_config_error_collector {
                                        const struct vxc_config_error_collector *collector,
                                        struct vxc_error *err);
 
+/* ---- mistakes.c: these return 0, or VXC_EINVAL with the remedy ---- */
+
+/* Rejects a URL, and a path that only a shell would expand. */
+[[nodiscard]] int vxc_option_check_path(const char *where, const char *path, struct vxc_error *err);
+/* Rejects a duration without a unit that was probably meant as seconds. */
+[[nodiscard]] int vxc_option_check_unit(const struct vxc_option *o, const char *where,
+                                        const char *value, struct vxc_error *err);
+/* Rejects an option that was given without the one it depends on. An empty value of that one turns
+ * both off deliberately. */
+[[nodiscard]] int vxc_option_check_effect(const struct vxc_option *o,
+                                          const struct vxc_config *config, struct vxc_error *err);
+
+/* ---- names.c ---- */
+
+/* Rejects the misspelled variables of a node. The collector may be NULL. VXC_EINVAL. */
+[[nodiscard]] int vxc_config_check_variables(const struct vxc_config_error_collector *collector,
+                                             struct vxc_error *err);
+
 /* ---- paths.c ---- */
 
-/* Whether `path` is `directory` or below it, compared as strings. */
-bool vxc_config_path_is_within(const char *path, const char *directory);
+/* VXC_EINVAL if the backup directory is the data directory or below it, compared as strings. */
+[[nodiscard]] int vxc_config_check_backup_path(const char *backup, const char *data,
+                                               struct vxc_error *err);
 
 /* ---- sources.c: option values and their sources ---- */
 
 enum vxc_option_source { NOT_GIVEN, BY_SERVICE_LINK, BY_FILE, BY_ENVIRONMENT, BY_FLAG, BY_PROGRAM };
 
-/* For each option, the unparsed value from the source with the highest precedence. Within one
- * source, the last value wins. */
+/* For each option, the unparsed value from the source with the highest precedence. Of a
+ * repeated flag, the last value wins. */
 struct vxc_raw_options {
     struct {
         enum vxc_option_source rank;
         const char *value;    /* borrowed */
         const char *variable; /* environment variable; NULL = the option's usual one */
-        unsigned line;        /* in the configuration file */
+        unsigned line;        /* in the configuration file; 0 = not in it */
+        const char *in_file;  /* borrowed: the value on that line, which may be overridden */
         char *copy;           /* owned: the value, if converted from its form in the environment */
     } options[VXC_OPTIONS_MAX];
     const char *path;                                   /* the configuration file */
@@ -118,8 +139,13 @@ struct vxc_raw_options {
 
 void vxc_raw_options_record(struct vxc_raw_options *given, const struct vxc_option *o,
                             enum vxc_option_source rank, const char *value);
-void vxc_raw_options_record_file_line(struct vxc_raw_options *given, const struct vxc_option *o,
-                                      unsigned line, const char *value);
+/* VXC_EINVAL if an earlier line has another value. */
+[[nodiscard]] int vxc_raw_options_record_file_line(struct vxc_raw_options *given,
+                                                   const struct vxc_option *o, unsigned line,
+                                                   const char *value, struct vxc_error *err);
+/* VXC_EINVAL if the file is empty. `text` is its contents, with a NUL. */
+[[nodiscard]] int vxc_raw_options_check_file(const struct vxc_raw_options *given,
+                                             const struct vxc_buffer *text, struct vxc_error *err);
 /* Records the options in the environment. With `embedded`, short variable names also count, and
  * values point into the environment unconverted. */
 void vxc_raw_options_record_environment(struct vxc_raw_options *given, bool embedded);

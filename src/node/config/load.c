@@ -22,8 +22,7 @@ static int on_setting(void *data, unsigned line, const char *name, const char *v
         (void)snprintf(where, sizeof where, "%s:%u", given->path, line);
         return vxc_option_report_unknown(where, name, err);
     }
-    vxc_raw_options_record_file_line(given, o, line, value);
-    return 0;
+    return vxc_raw_options_record_file_line(given, o, line, value, err);
 }
 
 /* ---- the command line ---- */
@@ -31,6 +30,30 @@ static int on_setting(void *data, unsigned line, const char *name, const char *v
 static bool name_equals(const char *name, size_t size, const char *word)
 {
     return size == strlen(word) && memcmp(name, word, size) == 0;
+}
+
+/* `o` is NULL for --config. A later flag overrides an earlier one, except where its author may
+ * expect both to apply: files and lists. */
+[[nodiscard]] static int record_flag(struct vxc_raw_options *given, const struct vxc_option *o,
+                                     const char *value, struct vxc_error *err)
+{
+    if (o == NULL) {
+        if (given->path != NULL && strcmp(given->path, value) != 0) {
+            return vxc_error_set(err, VXC_EINVAL,
+                                 "--config is given twice, but only one file is read; merge them");
+        }
+        given->path = value;
+        return 0;
+    }
+    const char *earlier = given->options[o - vxc_option_table].value;
+
+    if (earlier != NULL && value[0] != '\0' && strcmp(earlier, value) != 0 &&
+        strstr(o->value, "...") != NULL) {
+        return vxc_error_set(err, VXC_EINVAL,
+                             "--%s is given twice; pass one list, separated by commas", o->name);
+    }
+    vxc_raw_options_record(given, o, BY_FLAG, value);
+    return 0;
 }
 
 int vxc_raw_options_record_flags(struct vxc_raw_options *given, int argc, char **argv,
@@ -72,10 +95,8 @@ int vxc_raw_options_record_flags(struct vxc_raw_options *given, int argc, char *
             }
             value = argv[i];
         }
-        if (o == NULL) {
-            given->path = value;
-        } else {
-            vxc_raw_options_record(given, o, BY_FLAG, value);
+        if (record_flag(given, o, value, err) != 0) {
+            return VXC_EINVAL;
         }
     }
     return 0;
@@ -113,8 +134,7 @@ void vxc_config_free(struct vxc_config *config)
 
     if (given->path != NULL) {
         rv = vxc_settings_read(given->path, &text, on_setting, given, err);
-        next.file_is_empty = text.size == 1 && /* only the terminating NUL */
-                             strcmp(given->path, "/dev/null") != 0;
+        rv = rv != 0 ? rv : vxc_raw_options_check_file(given, &text, err);
     }
     rv = rv != 0 ? rv : vxc_raw_options_apply_all(given, &next, err);
     rv = rv != 0 ? rv : vxc_config_assign(config, &next, err);
@@ -191,12 +211,21 @@ int vxc_config_read_file(struct vxc_config *config, const char *path, struct vxc
                         : apply_raw_options_and_file(&given, config, err);
 }
 
+[[nodiscard]] static int apply_with_environment(struct vxc_raw_options *given,
+                                                struct vxc_config *config, struct vxc_error *err)
+{
+    if (vxc_config_check_variables(NULL, err) != 0) {
+        return VXC_EINVAL;
+    }
+    vxc_raw_options_record_environment(given, false);
+    return apply_raw_options_and_file(given, config, err);
+}
+
 int vxc_config_read_environment(struct vxc_config *config, struct vxc_error *err)
 {
     struct vxc_raw_options given = {0};
 
-    vxc_raw_options_record_environment(&given, false);
-    return apply_raw_options_and_file(&given, config, err);
+    return apply_with_environment(&given, config, err);
 }
 
 int vxc_config_read_arguments(struct vxc_config *config, int argc, char **argv,
@@ -208,8 +237,7 @@ int vxc_config_read_arguments(struct vxc_config *config, int argc, char **argv,
     if (rv != 0 || config->help || config->version) {
         return rv;
     }
-    vxc_raw_options_record_environment(&given, false);
-    return apply_raw_options_and_file(&given, config, err);
+    return apply_with_environment(&given, config, err);
 }
 
 /* ---- vxcd ---- */

@@ -7,16 +7,19 @@
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
 #define PREFIX "VERTX_CLUSTER_"
 
 enum { GUESS_DISTANCE_MAX = 3 }; /* largest edit distance for a suggestion */
 
-/* Variables that clients and vxc read, or that `vxc lock run` passes to its command. */
+/* Variables that clients, vxc and the Vert.x cluster managers read, or that `vxc lock run` passes
+ * to its command. */
 static const char *const client_variables[] = {
-    "ENDPOINTS", "CLIENT_TLS", "TLS_NAME",  "CONTEXT",    "TOKEN_FILE",
-    "NAMESPACE", "NEAR_CACHE", "EPHEMERAL", "STANDALONE", "FENCING_TOKEN"};
+    "ENDPOINTS",  "CLIENT_TLS", "TLS_NAME",   "CONTEXT",       "TOKEN_FILE", "NAMESPACE",
+    "NEAR_CACHE", "EPHEMERAL",  "STANDALONE", "FENCING_TOKEN", "DIRECTORY",  "PORTABLE"};
+enum { VXC_VARIABLES = 6 }; /* the first ones, which vxc reads */
 
 /* ---- suggestions ---- */
 
@@ -110,57 +113,137 @@ static bool is_kubernetes_port_variable(const char *name)
 static bool is_kubernetes_service_variable(const char *name, const char *value)
 {
     return strstr(name, "SERVICE_HOST") != NULL || strstr(name, "SERVICE_PORT") != NULL ||
-           is_kubernetes_port_variable(name) || strstr(value, "://") != NULL;
+           is_kubernetes_port_variable(name) || strncmp(value, "tcp://", 6) == 0 ||
+           strncmp(value, "udp://", 6) == 0;
 }
 
-/* Returns true and writes a warning if the variable is unknown or ignored. `name` excludes the
- * prefix. */
-static bool is_unknown_variable(const char *name, const char *value, char text[VXC_ERROR_TEXT_MAX])
-{
-    const struct vxc_option *o = vxc_option_find_any_spelling(name);
-    char names[VXC_OPTIONS_MAX][64];
-    struct name_suggestion guess = begin_name_suggestion(name);
+/* A variable's name in upper case, without separators and without a last word that only says that
+ * it is a path. */
+struct folded_name {
+    char text[VXC_EDIT_WORD_SIZE_MAX + 1];
+};
 
-    if (o != NULL && (o->traits & NO_VARIABLE) != 0) {
-        (void)snprintf(text, VXC_ERROR_TEXT_MAX,
-                       PREFIX "%s is ignored: plaintext cannot be allowed by an environment "
-                              "variable; pass --%s, or set it in the --config file",
-                       name, o->name);
-        return true;
+static struct folded_name fold_name(const char *name)
+{
+    static const char *const path_words[] = {"_DIR", "_DIRECTORY", "_PATH", "_FILE"};
+    const char *last_word = strrchr(name, '_');
+    const char *end = name + strlen(name);
+    struct folded_name folded = {""};
+    size_t size = 0;
+
+    for (size_t i = 0; last_word != NULL && i < sizeof path_words / sizeof path_words[0]; i++) {
+        end = strcasecmp(last_word, path_words[i]) == 0 ? last_word : end;
     }
-    for (size_t i = 0; i < sizeof client_variables / sizeof client_variables[0]; i++) {
-        consider_name_candidate(&guess, client_variables[i]);
+    for (; name < end && size < sizeof folded.text - 1; name++) {
+        if (isalnum((unsigned char)*name)) {
+            folded.text[size++] = (char)toupper((unsigned char)*name);
+        }
     }
-    for (size_t i = 0; i < vxc_option_count; i++) {
-        if ((vxc_option_table[i].traits & NO_VARIABLE) == 0) {
-            vxc_option_env_variable_name(&vxc_option_table[i], names[i]);
+    return folded;
+}
+
+/* Other programs use the prefix too, so only a near match is a misspelling. Among short words,
+ * another letter makes another word: SIZE is not SITE. Neither name has the prefix. */
+static bool is_misspelling(const char *word, const char *known)
+{
+    enum { SHORT_SIZE_MAX = 4, LONG_SIZE_MIN = 8 }; /* letters */
+    const struct folded_name a = fold_name(word), b = fold_name(known);
+    const size_t size = strlen(b.text);
+
+    if (size <= SHORT_SIZE_MAX && strlen(a.text) == size && strspn(a.text, b.text) < size) {
+        return false;
+    }
+    return vxc_edit_distance(a.text, b.text) <= (size >= LONG_SIZE_MIN ? 2u : 1u);
+}
+
+/* The variable that `name` is a misspelling of, for vxc or for a node. Neither has the prefix. */
+static bool find_intended_variable(const char *name, bool is_for_vxc, char intended[64])
+{
+    struct name_suggestion guess = {.word = name, .distance = SIZE_MAX};
+    char names[VXC_OPTIONS_MAX][64];
+
+    for (size_t i = 0; is_for_vxc && i < VXC_VARIABLES; i++) {
+        if (is_misspelling(name, client_variables[i])) {
+            consider_name_candidate(&guess, client_variables[i]);
+        }
+    }
+    for (size_t i = 0; !is_for_vxc && i < vxc_option_count; i++) {
+        vxc_option_env_variable_name(&vxc_option_table[i], names[i]);
+        if (is_misspelling(name, names[i] + sizeof PREFIX - 1)) {
             consider_name_candidate(&guess, names[i] + sizeof PREFIX - 1);
         }
     }
-    if (guess.distance == 0 || is_kubernetes_service_variable(name, value)) {
-        return false;
-    }
-    (void)snprintf(text, VXC_ERROR_TEXT_MAX, PREFIX "%.100s is not a vxcd variable%s%s%s", name,
-                   guess.best == NULL ? " and is ignored" : "; did you mean " PREFIX,
-                   guess.best == NULL ? "" : guess.best, guess.best == NULL ? "" : "?");
-    return true;
+    (void)snprintf(intended, 64, "%s", guess.best != NULL ? guess.best : "");
+    return guess.best != NULL;
 }
 
-void vxc_config_report_unknown_variables(void *data,
-                                         void (*on_unknown)(void *data, const char *text))
+static bool is_option_variable(const char *variable)
 {
-    for (char **at = environ; at != NULL && *at != NULL; at++) {
+    const struct vxc_option *o = vxc_option_find_any_spelling(variable);
+    char name[64];
+
+    if (o == NULL) {
+        return false;
+    }
+    vxc_option_env_variable_name(o, name);
+    return strcmp(variable, name) == 0;
+}
+
+[[nodiscard]] static int check_variable(const char *variable, const char *value, bool is_for_vxc,
+                                        struct vxc_error *err)
+{
+    const struct vxc_option *o = vxc_option_find_any_spelling(variable);
+    const char *name = variable + sizeof PREFIX - 1;
+    char intended[64];
+
+    if (!is_for_vxc && o != NULL && (o->traits & NO_VARIABLE) != 0) {
+        return vxc_error_set(err, VXC_EINVAL,
+                             "%s: this option cannot be set by an environment variable; unset it, "
+                             "and pass --%s, or set it in the --config file",
+                             variable, o->name);
+    }
+    if (is_option_variable(variable) || vxc_config_is_client_variable(variable) ||
+        is_kubernetes_service_variable(name, value)) {
+        return 0;
+    }
+    if (!is_for_vxc && strcmp(fold_name(name).text, "CONFIG") == 0) {
+        return vxc_error_set(err, VXC_EINVAL, "%s is not read; unset it, and pass --config FILE",
+                             variable);
+    }
+    return find_intended_variable(name, is_for_vxc, intended)
+               ? vxc_error_set(err, VXC_EINVAL,
+                               "%s: unknown variable; did you mean " PREFIX
+                               "%s? Rename or unset it",
+                               variable, intended)
+               : 0;
+}
+
+[[nodiscard]] static int check_variables(bool is_for_vxc,
+                                         const struct vxc_config_error_collector *collector,
+                                         struct vxc_error *err)
+{
+    int rv = 0;
+
+    for (char **at = environ; rv == 0 && at != NULL && *at != NULL; at++) {
         const char *equals = strchr(*at, '=');
-        char name[256];
-        char text[VXC_ERROR_TEXT_MAX];
+        char variable[128];
 
-        if (strncmp(*at, PREFIX, sizeof PREFIX - 1) == 0 && equals != NULL) {
-            const char *rest = *at + sizeof PREFIX - 1;
-
-            (void)snprintf(name, sizeof name, "%.*s", (int)(equals - rest), rest);
-            if (is_unknown_variable(name, equals + 1, text)) {
-                on_unknown(data, text);
-            }
+        if (strncasecmp(*at, PREFIX, sizeof PREFIX - 1) == 0 && equals != NULL) {
+            (void)snprintf(variable, sizeof variable, "%.*s", (int)(equals - *at), *at);
+            rv = vxc_config_collect_error(
+                collector, NULL, check_variable(variable, equals + 1, is_for_vxc, err), err);
         }
     }
+    return rv;
+}
+
+int vxc_config_check_variables(const struct vxc_config_error_collector *collector,
+                               struct vxc_error *err)
+{
+    return check_variables(false, collector, err);
+}
+
+int vxc_config_check_vxc_variables(struct vxc_error *err)
+{
+    return check_variables(true, NULL, err);
 }

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-bool vxc_config_path_is_within(const char *path, const char *directory)
+static bool is_within(const char *path, const char *directory)
 {
     size_t size = strlen(directory);
 
@@ -13,6 +13,17 @@ bool vxc_config_path_is_within(const char *path, const char *directory)
         size--;
     }
     return strncmp(path, directory, size) == 0 && (path[size] == '/' || path[size] == '\0');
+}
+
+int vxc_config_check_backup_path(const char *backup, const char *data, struct vxc_error *err)
+{
+    if (backup[0] == '\0' || strstr(backup, "..") != NULL || !is_within(backup, data)) {
+        return 0;
+    }
+    return vxc_error_set(err, VXC_EINVAL,
+                         "--backup: %s is inside the data directory and would be lost with it; "
+                         "choose another directory, preferably on another disk",
+                         backup);
 }
 
 int vxc_config_check_backup_directory(const char *backup, const char *data, struct vxc_error *err)
@@ -24,12 +35,8 @@ int vxc_config_check_backup_directory(const char *backup, const char *data, stru
 
     if (stat(backup, &status) == 0 && !S_ISDIR(status.st_mode)) {
         rv = vxc_error_set(err, VXC_EINVAL, "--backup: %s is not a directory", backup);
-    } else if (real_backup != NULL && real_data != NULL &&
-               vxc_config_path_is_within(real_backup, real_data)) {
-        rv = vxc_error_set(err, VXC_EINVAL,
-                           "--backup: %s is inside the data directory and would be lost with it; "
-                           "choose another directory, preferably on another disk",
-                           backup);
+    } else if (real_backup != NULL && real_data != NULL) {
+        rv = vxc_config_check_backup_path(real_backup, real_data, err);
     }
     free(real_backup);
     free(real_data);

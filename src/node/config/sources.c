@@ -35,13 +35,32 @@ void vxc_raw_options_record(struct vxc_raw_options *given, const struct vxc_opti
     }
 }
 
-void vxc_raw_options_record_file_line(struct vxc_raw_options *given, const struct vxc_option *o,
-                                      unsigned line, const char *value)
+int vxc_raw_options_record_file_line(struct vxc_raw_options *given, const struct vxc_option *o,
+                                     unsigned line, const char *value, struct vxc_error *err)
 {
-    vxc_raw_options_record(given, o, BY_FILE, value);
-    if (given->options[o - vxc_option_table].rank == BY_FILE) {
-        given->options[o - vxc_option_table].line = line;
+    const size_t at = (size_t)(o - vxc_option_table);
+
+    if (given->options[at].line != 0 && strcmp(given->options[at].in_file, value) != 0) {
+        return vxc_error_set(err, VXC_EINVAL,
+                             "%s:%u: %s: line %u sets another value; remove one of the two",
+                             given->path, line, o->name, given->options[at].line);
     }
+    given->options[at].line = line;
+    given->options[at].in_file = value;
+    vxc_raw_options_record(given, o, BY_FILE, value);
+    return 0;
+}
+
+int vxc_raw_options_check_file(const struct vxc_raw_options *given, const struct vxc_buffer *text,
+                               struct vxc_error *err)
+{
+    if (text->size > 1 || strcmp(given->path, "/dev/null") == 0) {
+        return 0;
+    }
+    return vxc_error_set(err, VXC_EINVAL,
+                         "%s: the file is empty, and may have been truncated; restore it, or put a "
+                         "comment into it to use the defaults",
+                         given->path);
 }
 
 /* If a service is named vertx-cluster, Kubernetes sets VERTX_CLUSTER_PORT=tcp://10.0.0.1:7400 in
@@ -149,8 +168,9 @@ int vxc_raw_options_apply(const struct vxc_raw_options *given, const struct vxc_
                              where, value, o->low, o->high, o->name);
     }
     config->given_by[at] = (uint8_t)given->options[at].rank;
-    config->lacks_unit[at] = value[strspn(value, "0123456789")] == '\0';
-    return vxc_option_set(config, o, where, value, err);
+    const int rv = vxc_option_check_unit(o, where, value, err);
+
+    return rv != 0 ? rv : vxc_option_set(config, o, where, value, err);
 }
 
 void vxc_raw_options_free(struct vxc_raw_options *given)

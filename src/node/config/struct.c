@@ -99,6 +99,7 @@ int vxc_node_options_environment(struct vxc_node_options *options, struct vxc_er
     size_t mark = 0;
     int rv = from_struct(options, &config, err);
 
+    rv = rv != 0 ? rv : vxc_config_check_variables(NULL, err);
     vxc_raw_options_record_environment(&given, true);
     for (size_t i = 0; rv == 0 && i < vxc_option_count; i++) {
         rv = vxc_raw_options_apply(&given, &vxc_option_table[i], &config, err);

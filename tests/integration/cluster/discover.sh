@@ -158,13 +158,13 @@ check 'vxc check warns of the missing voter' exits 1 'only 2 of 3 expected voter
 check 'and reports the second cluster' logs b "cluster_conflict"
 check 'which is left alone' members_are a 1 0
 
-options+=(--discover "$(list d e)")
-start d --expect 1
-start e --expect 1
+both=(--discover "$(list d e)" --expect 1)
+start d "${both[@]}"
+start e "${both[@]}"
 check 'more nodes than expected do not found a cluster' logs d 'leads to 2 empty nodes, but --expect is 1'
 crash d e
 printf x >>"$work/d/discovery"
-check 'a corrupt record is reported' exits 6 'discovery is corrupt' vxcd --data "$work/d" "${options[@]}" --expect 1
+check 'a corrupt record is reported' exits 6 'discovery is corrupt' vxcd --data "$work/d" "${options[@]}" "${both[@]}"
 start e --discover "$(list e)" --expect 1
 check 'one expected node is a cluster' has_members e 1 0
 finish

@@ -2,6 +2,7 @@
 
 #include "client/auth/token_file.h"
 #include "node/access.h"
+#include "node/config/inspect.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -98,6 +99,9 @@ int vxc_credentials_check(const struct vxc_cli *cli)
     struct vxc_error err = {0};
     int rv;
 
+    if (vxc_config_check_vxc_variables(&err) != 0) {
+        return vxc_cli_fail(cli, VXC_EXIT_USAGE, "%s", err.text);
+    }
     if (option != NULL && option[0] == '\0') { /* probably an unset shell variable */
         return vxc_cli_fail(cli, VXC_EXIT_USAGE, "--token-file \"\": expected a file");
     }

@@ -301,23 +301,18 @@ static void a_malformed_or_unreadable_file_is_rejected_with_the_cause(void **sta
 }
 
 /* It may have been cut off. One of comments alone is somebody's will. */
-static void a_zero_length_config_file_is_accepted_but_marked_as_empty(void **state)
+static void a_zero_length_config_file_is_rejected(void **state)
 {
     char path[32];
 
     (void)state;
     file_with("", path);
-    assert_int_equal(LOAD("--config", path), 0);
-    assert_true(config.file_is_empty);
+    expect_refusal(LOAD("--config", path), "the file is empty");
     unlink(path);
     file_with("# port = 7400\n", path);
     assert_int_equal(LOAD("--config", path), 0);
-    assert_false(config.file_is_empty);
     unlink(path);
     assert_int_equal(LOAD("--config", "/dev/null"), 0);
-    assert_false(config.file_is_empty);
-    assert_int_equal(LOAD("--port", "0"), 0);
-    assert_false(config.file_is_empty);
 }
 
 static void text_in_utf16_is_read(void **state)
@@ -398,22 +393,13 @@ static void a_file_can_allow_plaintext_off_loopback_but_a_variable_cannot(void *
     unsetenv("VERTX_CLUSTER_HOST");
     unlink(path);
     setenv("VERTX_CLUSTER_I_ACCEPT_PLAINTEXT_ON", "10.1.2.4", 1);
-    expect_refusal(LOAD("--host", "10.1.2.4"), "refusing to listen on 10.1.2.4");
+    expect_refusal(LOAD("--host", "10.1.2.4"), "unset it, and pass --i-accept-plaintext-on");
     unsetenv("VERTX_CLUSTER_I_ACCEPT_PLAINTEXT_ON");
 }
 
 /* ---- names in the environment ---- */
 
-static char strays[2000];
-
-static void on_stray(void *data, const char *text)
-{
-    (void)data;
-    strncat(strays, text, sizeof strays - strlen(strays) - 2);
-    strcat(strays, "\n");
-}
-
-static void misspelled_environment_variables_are_reported(void **state)
+static void only_misspelled_environment_variables_are_rejected(void **state)
 {
     static const char *const good[][2] = {
         {"VERTX_CLUSTER_ENDPOINTS", "127.0.0.1:1"},
@@ -426,6 +412,23 @@ static void misspelled_environment_variables_are_reported(void **state)
         {"VERTX_CLUSTER_PEERS_PORT", "tcp://10.0.0.1:7400"},
         {"VERTX_CLUSTER_PEERS_PORT_7400_TCP_PORT", "7400"},
         {"VERTX_CLUSTERS", "3"},
+        {"VERTX_CLUSTER_", "x"},
+        {"VERTX_CLUSTER_DIRECTORY", "d"},
+        {"VERTX_CLUSTER_PORTABLE", "true"},
+        {"VERTX_CLUSTER_PUBLIC_HOST", "10.0.0.1"},
+        {"VERTX_CLUSTER_ENDPOINT", "127.0.0.1:1"},
+        {"VERTX_CLUSTER_NAME", "shop"},
+        {"VERTX_CLUSTER_SIZE", "3"},
+    };
+    static const char *const bad[][2] = {
+        {"VERTX_CLUSTER_INITAL_CLUSTER", "did you mean VERTX_CLUSTER_INITIAL_CLUSTER?"},
+        {"VERTX_CLUSTER_REQUIREAUTH", "did you mean VERTX_CLUSTER_REQUIRE_AUTH?"},
+        {"vertx_cluster_require_auth", "did you mean VERTX_CLUSTER_REQUIRE_AUTH?"},
+        {"VERTX_CLUSTER_TSL", "did you mean VERTX_CLUSTER_TLS?"},
+        {"VERTX_CLUSTER_BACKUPS", "did you mean VERTX_CLUSTER_BACKUP?"},
+        {"VERTX_CLUSTER_DATA_DIR", "did you mean VERTX_CLUSTER_DATA?"},
+        {"VERTX_CLUSTER_SECRET", "did you mean VERTX_CLUSTER_SECRET_FILE?"},
+        {"VERTX_CLUSTER_CONFIG_FILE", "pass --config FILE"},
     };
     const size_t count = sizeof good / sizeof good[0];
 
@@ -433,22 +436,13 @@ static void misspelled_environment_variables_are_reported(void **state)
     for (size_t i = 0; i < count; i++) {
         setenv(good[i][0], good[i][1], 1);
     }
-    strays[0] = '\0';
-    vxc_config_report_unknown_variables(NULL, on_stray);
-    assert_string_equal(strays, "");
-    setenv("VERTX_CLUSTER_INITAL_CLUSTER", "x", 1);
-    vxc_config_report_unknown_variables(NULL, on_stray);
-    assert_string_equal(strays, "VERTX_CLUSTER_INITAL_CLUSTER is not a vxcd variable; did you mean "
-                                "VERTX_CLUSTER_INITIAL_CLUSTER?\n");
-    unsetenv("VERTX_CLUSTER_INITAL_CLUSTER");
-    strays[0] = '\0';
-    setenv("VERTX_CLUSTER_ENDPOINT", "x", 1);
-    setenv("VERTX_CLUSTER_I_ACCEPT_PLAINTEXT_ON", "0.0.0.0", 1);
-    vxc_config_report_unknown_variables(NULL, on_stray);
-    assert_non_null(strstr(strays, "did you mean VERTX_CLUSTER_ENDPOINTS?\n"));
-    assert_non_null(strstr(strays, "pass --i-accept-plaintext-on, or set it in the --config file"));
-    unsetenv("VERTX_CLUSTER_ENDPOINT");
-    unsetenv("VERTX_CLUSTER_I_ACCEPT_PLAINTEXT_ON");
+    assert_int_equal(LOAD("--port", "0"), 0);
+    for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
+        setenv(bad[i][0], "x", 1);
+        expect_refusal(LOAD("--port", "0"), bad[i][1]);
+        assert_int_equal(LOAD("--help"), 0);
+        unsetenv(bad[i][0]);
+    }
     for (size_t i = 0; i < count; i++) {
         unsetenv(good[i][0]);
     }
@@ -654,8 +648,7 @@ int main(int argc, char **argv)
                                clean_environment),
         cmocka_unit_test_setup(a_malformed_or_unreadable_file_is_rejected_with_the_cause,
                                clean_environment),
-        cmocka_unit_test_setup(a_zero_length_config_file_is_accepted_but_marked_as_empty,
-                               clean_environment),
+        cmocka_unit_test_setup(a_zero_length_config_file_is_rejected, clean_environment),
         cmocka_unit_test_setup(text_in_utf16_is_read, clean_environment),
         cmocka_unit_test_setup(the_heartbeat_must_be_at_most_half_the_election_timeout,
                                clean_environment),
@@ -669,7 +662,8 @@ int main(int argc, char **argv)
         cmocka_unit_test_setup(a_file_can_allow_plaintext_off_loopback_but_a_variable_cannot,
                                clean_environment),
         cmocka_unit_test_setup(a_boolean_ignores_letter_case, clean_environment),
-        cmocka_unit_test_setup(misspelled_environment_variables_are_reported, clean_environment),
+        cmocka_unit_test_setup(only_misspelled_environment_variables_are_rejected,
+                               clean_environment),
         cmocka_unit_test_setup(the_member_list_is_read_from_a_flag_file_or_variable,
                                clean_environment),
         cmocka_unit_test_setup(a_cluster_that_this_node_is_not_in_is_refused, clean_environment),

@@ -146,10 +146,13 @@ static void the_data_directory_is_rejected_as_the_backup_directory(void **state)
 {
     struct vxc_error err = {0};
     struct host h;
+    char alias[sizeof h.place.root + sizeof "/alias"]; /* the same path would fail even earlier */
 
     (void)state;
     make_place(&h.place);
-    create(&h, h.place.data);
+    (void)snprintf(alias, sizeof alias, "%s/alias", h.place.root);
+    assert_int_equal(symlink(h.place.data, alias), 0);
+    create(&h, alias);
     assert_int_equal(vxc_node_start(h.place.node, &err), VXC_EINVAL);
     assert_non_null(strstr(err.text, "is inside the data directory"));
     remove_place(&h.place);

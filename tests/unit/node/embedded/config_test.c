@@ -179,16 +179,20 @@ static void a_node_outlives_its_configuration_and_logs_json(void **state)
     assert_non_null(strstr(line, "\"node\":1,\"term\":7}"));
 }
 
-static void an_embedded_node_logs_configuration_warnings(void **state)
+static void an_embedded_node_rejects_mistaken_settings(void **state)
 {
-    static char line[512];
-
     (void)state;
-    set("backup", "s3://bucket");
-    vxc_config_set_log(config, line, keep_line);
-    assert_int_equal(vxc_node_create_from_config(config, &place.node, &err), 0);
-    assert_non_null(strstr(line, "config_warning"));
-    assert_non_null(strstr(line, "URLs are not supported"));
+    expect_invalid(vxc_config_set(config, "backup", "s3://bucket", &err), "URLs are not supported");
+    expect_invalid(vxc_config_set(config, "backup-every", "3600", &err), "needs a unit");
+    set("backup-every", "1h");
+    expect_invalid(vxc_node_create_from_config(config, &place.node, &err), "without --backup");
+    setenv("VERTX_CLUSTER_REQUIREAUTH", "true", 1);
+    expect_invalid(vxc_config_read_environment(config, &err), "VERTX_CLUSTER_REQUIRE_AUTH");
+    expect_invalid(vxc_node_options_environment(&place.options, &err),
+                   "VERTX_CLUSTER_REQUIRE_AUTH");
+    unsetenv("VERTX_CLUSTER_REQUIREAUTH");
+    place.options.data = "~/data";
+    expect_invalid(vxc_node_create(&place.options, &place.node, &err), "~ is not expanded");
 }
 
 static void only_vxcd_has_an_admin_port(void **state)
@@ -222,6 +226,8 @@ environment_variables_apply_even_if_the_options_struct_has_no_field_for_them(voi
         struct vxc_node_options options = place.options;
         struct vxc_node *node;
 
+        setenv("VERTX_CLUSTER_TLS", "", 1); /* other options need these two */
+        setenv("VERTX_CLUSTER_BACKUP", "", 1);
         setenv(cases[i][0], cases[i][2], 1);
         assert_int_equal(vxc_node_options_environment(&options, &err), 0);
         assert_int_equal(vxc_node_create(&options, &node, &err), 0);
@@ -233,6 +239,8 @@ environment_variables_apply_even_if_the_options_struct_has_no_field_for_them(voi
         vxc_node_free(node);
         unsetenv(cases[i][0]);
     }
+    unsetenv("VERTX_CLUSTER_TLS");
+    unsetenv("VERTX_CLUSTER_BACKUP");
 }
 
 int main(void)
@@ -246,7 +254,7 @@ int main(void)
         TEST(the_heartbeat_follows_the_election_timeout_unless_it_is_set),
         TEST(an_environment_variable_cannot_make_a_plaintext_node_listen_off_loopback),
         TEST(a_node_outlives_its_configuration_and_logs_json),
-        TEST(an_embedded_node_logs_configuration_warnings),
+        TEST(an_embedded_node_rejects_mistaken_settings),
         TEST(only_vxcd_has_an_admin_port),
         TEST(environment_variables_apply_even_if_the_options_struct_has_no_field_for_them),
     };

@@ -166,8 +166,8 @@ class SupervisionIT implements Log {
 
     @Test
     void warningsOfTheNodeReachTheLog() {
-        acquire(VXCD, "--backup", top.resolve("backups").toString(), "--backup-every", "3600");
-        Wait.until("the warning is forwarded", () -> count("vxcd: config_warning") == 1);
+        acquire(VXCD, "--backup", top.resolve("missing").toString());
+        Wait.until("the warning is forwarded", () -> count("vxcd: backup_failed") == 1);
     }
 
     @Test
