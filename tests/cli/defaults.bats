@@ -53,22 +53,38 @@ teardown() {
     says "the embedded server is not running; start a Vert.x application, or run: vxcd --data '$data'"
 }
 
-@test "VERTX_CLUSTER_NAMESPACE is not used, and causes a warning where it would matter" {
+@test "VERTX_CLUSTER_NAMESPACE is the default for -n, with the precedence of the other variables" {
     vxc map put carts k default
     vxc -n 'my shop' map put carts k shop
+    vxc -n other map put carts k other
     export VERTX_CLUSTER_NAMESPACE='my shop'
-    exits 0 vxc -q map get carts k
+    vxc context add other -e "$VERTX_CLUSTER_ENDPOINTS" -n other
+    exits 0 vxc map get carts k
+    prints shop
+    says_nothing
+    exits 0 vxc shell <<<'map get carts k'
+    prints shop
+    exits 4 vxc -n 'my shop' lock run billing -- vxc lock run billing --no-wait -- true
+    exits 0 vxc -n '' map get carts k
     prints default
-    says "warning: vxc does not use VERTX_CLUSTER_NAMESPACE; to select that namespace, add -n 'my shop'"
-    exits 7 vxc map clear carts </dev/null
-    says 'does not use VERTX_CLUSTER_NAMESPACE' # before the confirmation
-    vxc context add shop -e "$VERTX_CLUSTER_ENDPOINTS" -n 'my shop'
-    for choice in --namespace= '--namespace=my shop' --context=shop; do
-        exits 0 vxc "$choice" map get carts k
-        says_nothing
-    done
+    VERTX_CLUSTER_NAMESPACE='' exits 0 vxc map get carts k
+    prints default
+    exits 0 vxc --context other lock run l -- vxc map get carts k
+    prints other
+    VERTX_CLUSTER_ENDPOINTS='' VERTX_CLUSTER_CONTEXT=other exits 0 vxc map get carts k
+    prints shop
     exits 0 vxc ping
     says_nothing
-    VERTX_CLUSTER_NAMESPACE='' exits 0 vxc map get carts k
-    says_nothing
+}
+
+@test "while VERTX_CLUSTER_NAMESPACE is set, a removal in bulk needs -n" {
+    export VERTX_CLUSTER_NAMESPACE='my shop'
+    vxc map put bulk k v
+    for command in {map,set,multimap}\ {clear\ bulk,destroy\ bulk,import\ bulk\ -\ --replace}; do
+        exits 2 vxc shell <<<"$command --yes"
+        says "add -n 'my shop', or -n '' for the default one"
+    done
+    exits 2 vxc txn <<<'{"then":[{"op":"map clear","map":"bulk"}]}'
+    exits 0 vxc map remove bulk k
+    exits 0 vxc -n 'my shop' shell <<<'map destroy bulk --yes'
 }

@@ -17,6 +17,9 @@
 
 #include <stdint.h>
 
+/* The default for --namespace. Applications read it too. */
+#define VXC_NAMESPACE_VARIABLE "VERTX_CLUSTER_NAMESPACE"
+
 enum vxc_exit {
     VXC_EXIT_DONE = 0,
     VXC_EXIT_FALSE = 1,
@@ -42,7 +45,7 @@ enum vxc_exit {
     X(TIMEOUT, "timeout", 0, "TIME", true,                                                         \
       "how long to wait for a response, such as 500ms, 2s or 1m; default 5s")                      \
     X(NAMESPACE, "namespace", 'n', "NAME", true,                                                   \
-      "namespace to use; default: the unnamed namespace")                                          \
+      "namespace to use; default: " VXC_NAMESPACE_VARIABLE ", or the unnamed namespace")           \
     X(TLS, "tls", 0, "DIR", true,                                                                  \
       "connect with TLS, using ca.crt and any client certificate in DIR")                          \
     X(TLS_NAME, "tls-name", 0, "NAME", true,                                                       \

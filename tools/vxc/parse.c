@@ -3,7 +3,6 @@
 #include "tools/vxc/connection/credentials.h"
 #include "tools/vxc/context/context.h"
 #include "tools/vxc/data/namespace.h"
-#include "tools/vxc/text/cmdline.h"
 #include "tools/vxc/text/terminal.h"
 #include "tools/vxc/text/text.h"
 #include "tools/vxc/user/user.h"
@@ -529,34 +528,14 @@ static bool is_cluster_read_command(const struct vxc_cli *cli)
     return 0;
 }
 
-/* Applications honor VERTX_CLUSTER_NAMESPACE. vxc only warns, because honoring it would change the
- * behavior of existing scripts. */
-static void warn_of_namespace_variable(const struct vxc_cli *cli)
-{
-    const char *name = getenv("VERTX_CLUSTER_NAMESPACE");
-    struct vxc_buffer word = {0};
-
-    if (cli->family->scope == VXC_SCOPE_DATA && cli->value[VXC_OPTION_NAMESPACE] == NULL &&
-        name != NULL && name[0] != '\0' && vxc_cmdline_put_word(&word, name) == 0) {
-        vxc_cli_warn("vxc does not use VERTX_CLUSTER_NAMESPACE; to select that namespace, add -n "
-                     "%.*s (-n '' selects the default one)",
-                     (int)word.size, (const char *)word.data);
-    }
-    vxc_buffer_free(&word);
-}
-
 [[nodiscard]] static int apply_credentials_and_context(struct vxc_cli *cli)
 {
     if ((cli->command->options & VXC_OPTION_BIT(TOKEN_OUT)) != 0) {
         vxc_user_resolve_token_options(cli);
     }
-    int rv = vxc_credentials_export(cli);
+    const int rv = vxc_credentials_export(cli);
 
-    rv = rv != 0 || forwards_options(cli) ? rv : vxc_context_enter(cli);
-    if (rv == 0) {
-        warn_of_namespace_variable(cli);
-    }
-    return rv;
+    return rv != 0 || forwards_options(cli) ? rv : vxc_context_enter(cli);
 }
 
 [[nodiscard]] static int run_command(struct vxc_cli *cli)
@@ -609,6 +588,7 @@ int vxc_cli_parse(struct vxc_cli *cli, int argc, char **argv)
     set_message_label(cli);
     rv = parse_max_staleness(cli);
     rv = rv != 0 ? rv : apply_credentials_and_context(cli);
+    rv = rv != 0 ? rv : vxc_namespace_check_removal(cli, cli->command->operation);
     if (rv == 0 && cli->command->destructive) {
         rv = vxc_cli_confirm(cli);
     }

@@ -116,6 +116,7 @@ static void put_environment_and_files(FILE *page)
     roff_section(page, "ENVIRONMENT");
     roff_term(page, "VERTX_CLUSTER_ENDPOINTS", NULL, "default for --endpoints");
     roff_term(page, "VERTX_CLUSTER_CONTEXT", NULL, "context to use instead of the current one");
+    roff_term(page, VXC_NAMESPACE_VARIABLE, NULL, "default for --namespace");
     roff_term(page, "VERTX_CLUSTER_CLIENT_TLS", NULL, "default for --tls");
     roff_term(page, "VERTX_CLUSTER_TLS_NAME", NULL, "default for --tls-name");
     roff_term(page, "VERTX_CLUSTER_TOKEN_FILE", NULL, "default for --token-file");

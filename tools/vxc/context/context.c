@@ -22,7 +22,7 @@ static const struct {
     const char *variable; /* NULL = none */
 } setting_sources[VXC_CONTEXT_SETTINGS] = {
     [VXC_CONTEXT_ENDPOINTS] = {VXC_OPTION_ENDPOINTS, "VERTX_CLUSTER_ENDPOINTS"},
-    [VXC_CONTEXT_NAMESPACE] = {VXC_OPTION_NAMESPACE, NULL},
+    [VXC_CONTEXT_NAMESPACE] = {VXC_OPTION_NAMESPACE, VXC_NAMESPACE_VARIABLE},
     [VXC_CONTEXT_TLS] = {VXC_OPTION_TLS, "VERTX_CLUSTER_CLIENT_TLS"},
     [VXC_CONTEXT_TLS_NAME] = {VXC_OPTION_TLS_NAME, "VERTX_CLUSTER_TLS_NAME"},
     [VXC_CONTEXT_TOKEN_FILE] = {VXC_OPTION_TOKEN_FILE, "VERTX_CLUSTER_TOKEN_FILE"},
@@ -84,14 +84,12 @@ static bool is_overridden(const struct vxc_cli *cli, enum vxc_context_setting se
         if (value == NULL || is_overridden(cli, i)) {
             continue;
         }
-        if (setting_sources[i].variable != NULL) {
-            if (export_setting(i, value) != 0) {
-                return VXC_ENOMEM;
-            }
+        if (i == VXC_CONTEXT_NAMESPACE) {
+            cli->value[VXC_OPTION_NAMESPACE] = value;
         } else if (i == VXC_CONTEXT_TIMEOUT) {
             (void)vxc_text_duration(value, &cli->timeout_ms); /* validated when read */
-        } else {
-            cli->value[setting_sources[i].option] = value;
+        } else if (export_setting(i, value) != 0) {
+            return VXC_ENOMEM;
         }
     }
     return 0;
@@ -118,7 +116,9 @@ static bool would_override_in_child(const struct vxc_cli *cli, enum vxc_context_
     const struct vxc_context *context = cli->selection != NULL ? cli->selection->context : NULL;
 
     return setting == VXC_CONTEXT_ENDPOINTS ||
-           (context != NULL && context->value[setting] != NULL && !is_overridden(cli, setting));
+           (context != NULL && context->value[setting] != NULL &&
+            (cli->value[setting_sources[setting].option] == context->value[setting] ||
+             !is_overridden(cli, setting)));
 }
 
 void vxc_context_prepare_exec(const struct vxc_cli *cli)
@@ -181,7 +181,7 @@ static bool is_context_bypassed(const struct vxc_cli *cli)
     return apply_settings(cli, selection->context);
 }
 
-int vxc_context_enter(struct vxc_cli *cli)
+[[nodiscard]] static int enter_context(struct vxc_cli *cli)
 {
     const char *name = requested_context_name(cli);
 
@@ -193,6 +193,18 @@ int vxc_context_enter(struct vxc_cli *cli)
         return vxc_cli_fail_code(cli, VXC_ENOMEM, "");
     }
     return 0;
+}
+
+int vxc_context_enter(struct vxc_cli *cli)
+{
+    const int rv = enter_context(cli);
+
+    /* `member await-stop` must use one namespace on all members, whichever application they run. */
+    if (cli->value[VXC_OPTION_NAMESPACE] == NULL &&
+        (cli->command == NULL || !cli->command->uses_namespace)) {
+        cli->value[VXC_OPTION_NAMESPACE] = getenv_nonempty(VXC_NAMESPACE_VARIABLE);
+    }
+    return rv;
 }
 
 void vxc_context_leave(struct vxc_cli *cli)

@@ -10,9 +10,9 @@
 #include "tools/vxc/cli.h"
 #include "tools/vxc/context/file.h"
 
-/* Selects the context, once per run, and applies the settings that the command line omits. Errors
- * in it are deferred to vxc_context_check(), so offline commands still work. Returns 0, or an exit
- * status after a message. */
+/* Selects the context, once per run, and applies the settings that the command line omits,
+ * including VXC_NAMESPACE_VARIABLE. Errors in the context are deferred to vxc_context_check(), so
+ * offline commands still work. Returns 0, or an exit status after a message. */
 [[nodiscard]] int vxc_context_enter(struct vxc_cli *cli);
 /* Frees the context and restores the environment. */
 void vxc_context_leave(struct vxc_cli *cli);

@@ -1,6 +1,7 @@
 #include "tools/vxc/data/namespace.h"
 
 #include "base/error.h"
+#include "tools/vxc/text/cmdline.h"
 #include "tools/vxc/text/text.h"
 #include "wire/message.h"
 
@@ -16,6 +17,29 @@ bool vxc_namespace_must_not_create(const struct vxc_cli *cli)
     return c->only_reads ||
            vxc_op_has_effect(vxc_message_op((uint16_t)c->operation),
                              VXC_EFFECTS_READ | VXC_EFFECTS_DELETE | VXC_EFFECTS_REPLACE);
+}
+
+int vxc_namespace_check_removal(const struct vxc_cli *cli, int operation)
+{
+    const char *variable = getenv(VXC_NAMESPACE_VARIABLE);
+    const bool removes_in_bulk = vxc_cli_has(cli, VXC_OPTION_REPLACE) ||
+                                 vxc_op_has_effect(vxc_message_op((uint16_t)operation),
+                                                   VXC_EFFECT_CLEAR | VXC_EFFECT_DESTROY);
+    struct vxc_buffer word = {0};
+
+    if (!removes_in_bulk || cli->family->scope != VXC_SCOPE_DATA || variable == NULL ||
+        variable[0] == '\0' || vxc_cli_has(cli, VXC_OPTION_NAMESPACE)) {
+        return 0;
+    }
+    /* truncated if out of memory */
+    (void)vxc_cmdline_put_word(&word, cli->value[VXC_OPTION_NAMESPACE]);
+    (void)vxc_cli_fail(cli, VXC_EXIT_USAGE,
+                       VXC_NAMESPACE_VARIABLE
+                       " is set, so a command that removes data in bulk "
+                       "must name its namespace: add -n %.*s, or -n '' for the default one",
+                       (int)word.size, word.size > 0 ? (const char *)word.data : "");
+    vxc_buffer_free(&word);
+    return VXC_EXIT_USAGE;
 }
 
 /* ---- existence check ---- */

@@ -156,7 +156,8 @@ encode_and_check_operations(struct vxc_txn *t, struct vxc_typed *typed,
             char location[32];
 
             (void)snprintf(location, sizeof location, "%s[%zu]", branch == 0 ? "then" : "else", i);
-            rv = vxc_typed_encode(typed, &t->calls[branch][i], location);
+            rv = vxc_namespace_check_removal(t->cli, t->calls[branch][i].operation);
+            rv = rv != 0 ? rv : vxc_typed_encode(typed, &t->calls[branch][i], location);
             rv = rv != 0 ? rv
                          : vxc_typed_guard_check_txn_operation(typed, &t->calls[branch][i],
                                                                location, &lost_ttls_ms[branch][i]);

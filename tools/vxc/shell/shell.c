@@ -86,7 +86,10 @@ static void print_shell_help(void)
 
 static const char *prompt_of(const struct shell *sh, bool is_continuation, char text[96])
 {
-    const char *namespace_name = sh->cli->value[VXC_OPTION_NAMESPACE];
+    const char *given = sh->cli->value[VXC_OPTION_NAMESPACE];
+    const char *namespace_name = given != NULL || vxc_cli_has(sh->cli, VXC_OPTION_CONTEXT)
+                                     ? given
+                                     : getenv(VXC_NAMESPACE_VARIABLE);
     struct vxc_buffer shown = {0};
     char status[16] = "";
 
