@@ -77,7 +77,7 @@ logged() { # PATTERN
     vxc --token-file bob.token -n shop txn - \
         <<<'{"then": [{"op": "map clear", "map": "bob-1"}, {"op": "map clear", "map": "ann-1"}]}' || true
     logged 'user=bob address=127.0.0.1:[0-9]* what=transaction name=ann-1 result=EDENIED left_out=0 namespace="shop"$'
-    vxc --token-file bob.token -n bank map put accounts hidden-key hidden-value || true
+    vxc --token-file bob.token -n bank map put accounts hidden-key hidden-value --yes || true
     logged 'user=bob .* what=map_put name=accounts result=EDENIED left_out=0 namespace="bank"$'
     exits 1 grep hidden- "$BATS_FILE_TMPDIR/node.log"
 }

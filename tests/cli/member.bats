@@ -187,6 +187,8 @@ teardown_file() {
     [ "$status" -eq 7 ]
     grep -q 'now  *4 voters, failure tolerance 1' shown
     grep -q 'without it  *3 voters, failure tolerance 1' shown
+    exits 7 vxc member remove "$victim" </dev/null
+    says 'to remove it, add --yes'
     members_are 'length == 4'
     exits 2 vxc member remove 4x
 }
@@ -210,7 +212,7 @@ lines_of_bar() {
         grep -q '^waiting     \[\.*' lines
         [ "$columns" -eq 40 ] || grep -q '0 %  for the node to start$' lines
         tail -n 2 drawn | grep -q 'timed out waiting for node [0-9]* to catch up'
-        exits 0 vxc member remove "$(vxc member list -o json | jq '.[-1].id')"
+        exits 0 vxc member remove --yes "$(vxc member list -o json | jq '.[-1].id')"
     done
 }
 

@@ -164,7 +164,7 @@ served_by() { # ID COMMAND…: the command's last response came from that node
     eventually_prints 1 'any(.findings[]; .check == "sites" and .level == "warning")' vxc check -o json
     eventually_prints 1 '(.findings | map(.check) | index("voters") == null) and
         any(.findings[]; .check == "sites" and (.command | endswith("site switchover SITE")))' vxc doctor -o json
-    exits 0 vxc site switchover a --timeout 30s -o json
+    exits 0 vxc site switchover a --timeout 30s -o json --yes
     await_sites '.sites | map(.role) == ["active", "standby"]'
 }
 

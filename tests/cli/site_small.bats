@@ -71,7 +71,7 @@ interrupt_switchover() {
     exec 7<>pipe
     exec 8<pipe
     dd if=/dev/zero of=pipe bs=4096 oflag=nonblock 2>/dev/null || true
-    vxc site switchover b --timeout 1h -e "$(address 1)" 2>pipe 3>&- &
+    vxc site switchover b --yes --timeout 1h -e "$(address 1)" 2>pipe 3>&- &
     pid=$!
     exec 7>&-
     cli_wait_until has_more_steps_than "$steps"
@@ -86,7 +86,7 @@ interrupt_switchover() {
     cli_wait_until interrupt_switchover
     grep -q 'to resume it, run: vxc site switchover b' errors
     grep -q 'to reverse it, run: vxc site switchover a' errors
-    exits 0 vxc site switchover a --timeout 30s
+    exits 0 vxc site switchover a --timeout 30s --yes
     await_sites '.sites | map(.role) == ["active", "standby", "standby"]'
 }
 

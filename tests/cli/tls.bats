@@ -135,6 +135,7 @@ time.sleep(600)' >silent.port 2>&1 3>&- &
     exits 0 vxc cert issue "$CERTS" admin
     exits 7 vxc cert refuse earlier.crt
     says 'would lock itself out'
+    exits 7 vxc cert refuse "$CERTS/admin/tls.crt"
     exits 0 vxc cert refuse "$CERTS/node/tls.crt"
     says 'this is a node certificate'
     exits 0 vxc --yes user remove "$(grep -o 'refused:[0-9a-f]*' <<<"$errors")"

@@ -132,7 +132,7 @@ requests() {
     typed 0 vxc map put fix l:19 'j:{}'
     prints ''
     typed 0 vxc map put fix 20 x --yes
-    shows warning
+    prints ''
     exits 0 vxc map get fix 20
 }
 
@@ -158,18 +158,25 @@ requests() {
     says_nothing
 }
 
-@test "a script gets a warning, also when it overwrites the only entry" {
-    vxc map put warned s:color s:green
-    exits 0 vxc map put warned s:color red
-    says 'warning: map put warned: the value has no type tag'
-    vxc map put warned s:color s:green
-    exits 0 vxc -q map put warned color red
-    says 'the key has no type tag'
-    exits 0 vxc map get warned color
+@test "a script gets the refusals that a terminal gets" {
+    vxc map put scripted s:color s:green
+    vxc set add scripted 'j:{"a":1,"b":2}'
+    exits 7 vxc map put scripted s:color red
+    says 'the value has no type tag'
+    exits 7 vxc -q map put scripted color red
+    says 'use: vxc map put scripted s:color s:red'
+    exits 7 vxc shell <<<'map put scripted color red'
+    exits 7 vxc set add scripted 'j:{"b":2,"a":1}'
+    exits 7 vxc map import scripted - <<<'{"key":"color","value":"red"}'
+    exits 0 vxc map entries scripted
+    prints $'s:color\ts:green'
+    exits 0 vxc map put scripted color red --yes
+    says_nothing
 }
 
-@test "scripts make no extra request for reads and valid writes, and a shell samples once" {
+@test "reads and writes with --yes make no extra request, and a write to a plain map makes one" {
     vxc map put counted s:a s:b
+    vxc map put plain a b
     count() { # COMMAND…: prints the number of requests of a shell that runs them
         local before
         before=$(requests)
@@ -177,10 +184,8 @@ requests() {
         echo $(($(requests) - before))
     }
     base=$(count 'map size counted' 'map size counted' 'map size counted')
-    [ "$(count 'map get counted a' 'map get counted s:a -o json' 'map put counted s:c s:d')" -eq "$base" ]
-    [ "$(count 'map put counted x 1' 'map put counted y 2' 'map put counted z 3')" -eq $((base + 2)) ]
-    echo 'map put counted w 4' >script
-    typed 0 vxc shell script
+    [ "$(count 'map get counted a' 'map get counted s:a -o json' 'map put counted s:c s:d --yes')" -eq "$base" ]
+    [ "$(count 'map put plain x 1' 'map put plain y 2' 'map put plain z 3')" -eq $((base + 3)) ]
 }
 
 @test "the sample of a map without type tags transfers no value" {
@@ -258,7 +263,7 @@ requests() {
     exits 2 vxc map put types 1 six --type Long
     exits 2 vxc map put types 1 6 --type Number
     exits 2 vxc map entries types --type Long
-    vxc map put types s:1 s:other
+    vxc map put types s:1 s:other --yes
     typed 0 vxc map get types 1
     shows 'key s:1, type String, no TTL; --type Integer selects another key with this text'
     exits 2 vxc map remove types 1 --type auto
@@ -361,9 +366,9 @@ requests() {
     shows '"key":"s:color","value":"s:red","keep_ttl":true'
     exits 0 vxc txn txn.json --type auto
     holds '.replies[1] == {found: true, value: "red", value_type: "String"}'
-    exits 4 vxc txn txn.json
+    exits 4 vxc txn txn.json --yes
     says_nothing
-    exits 0 vxc txn <<<'{"then":[{"op":"map put","map":"txn","key":"a","value":"b"}]}'
+    exits 7 vxc txn <<<'{"then":[{"op":"map put","map":"txn","key":"a","value":"b"}]}'
     says 'the key has no type tag'
 }
 
@@ -398,14 +403,14 @@ requests() {
     prints '{"value":"l:170"}'
 }
 
-@test "a denied write fails as before, and a script adds no denial to the audit log" {
+@test "a denied write is reported as such, after one denied read" {
     vxc user add narrow --grant write:shop --token-file token
     vxc map put private s:a s:b
     denials() { grep -c "audit .*user=narrow .*what=$1 .*result=" "$BATS_FILE_TMPDIR/node.log" || true; }
     put_is_logged() { [ "$(denials map_put)" -gt 0 ]; }
     exits 5 vxc --token-file token map put private a b
     cli_wait_until put_is_logged
-    [ "$(denials map_scan)" -eq 0 ]
+    [ "$(denials map_scan)" -le 1 ]
     typed 5 vxc --token-file token map put private a b
     [[ $output != *Vert.x* ]]
     [ "$(denials '\(map_contains\|map_get\)')" -eq 0 ]

@@ -48,7 +48,7 @@ def repeat_until_done(t: Any, *words: str, **where: Any) -> str:
 
 def switch_over(t: Any, site: str) -> None:
     """Afterwards, the voters are exactly the members of that site."""
-    repeat_until_done(t, "site", "switchover", site)
+    repeat_until_done(t, "site", "switchover", site, "--yes")
     primary = t.cluster.primary()
     voters = t.cluster.voters_of(primary)
     assert primary in t.cluster.sites[site] and voters == ids(t.cluster.sites[site]), \

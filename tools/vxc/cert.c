@@ -184,10 +184,6 @@ static bool certificate_has_name(const struct vxc_tls_certificate *cert, const c
         strcmp(own.key, cert->key) != 0) {
         return 0;
     }
-    if (strcmp(own.fingerprint, cert->fingerprint) == 0 && !vxc_cli_can_prompt()) {
-        vxc_cli_warn("this is the caller's own certificate: it needs a new key to connect again");
-        return 0; /* a script may revoke its own certificate without --yes */
-    }
     (void)snprintf(question, sizeof question, "%s. Revoke it anyway?", risk);
     return vxc_cli_can_prompt() ? vxc_cli_prompt(cli, question)
                                 : vxc_cli_fail(cli, VXC_EXIT_UNSAFE, "%s, or add --yes", risk);

@@ -467,9 +467,9 @@ static bool found_no_entry(const struct vxc_cli *cli, const struct vxc_reply *re
     struct vxc_reply reply;
     uint64_t lost_ttl_ms;
     int rv = vxc_typed_guard_check_command(typed, request, &lost_ttl_ms);
-    const bool creates = vxc_typed_is_storing_operation(request->operation) &&
+    const bool creates = rv == 0 && vxc_typed_is_storing_operation(request->operation) &&
                          vxc_typed_guard_is_interactive(cli) &&
-                         vxc_typed_sample(typed, request, NULL, 0)->rows == 0 && !typed->has_failed;
+                         vxc_typed_sample(typed, request)->rows == 0 && !typed->has_failed;
 
     rv = rv != 0 ? rv : typed->status;
     if (vxc_cli_has(cli, VXC_OPTION_OLD) || cli->command->show == VXC_SHOW_REMOVED ||
@@ -484,8 +484,6 @@ static bool found_no_entry(const struct vxc_cli *cli, const struct vxc_reply *re
     if (found_no_entry(cli, &reply)) {
         vxc_typed_guard_explain_not_found(typed, request);
     } else if (rv == VXC_EXIT_DONE) {
-        vxc_typed_guard_warn_after_writes(
-            typed, request, 1, request->expected.data != NULL ? request->expected : reply.value);
         vxc_typed_guard_report_lost_ttl(typed, request, lost_ttl_ms, "--keep-ttl");
         if (creates) {
             vxc_view_hint_after_create(cli);

@@ -71,7 +71,7 @@ equal 'every acknowledged write is there' "$(sort -u "$work/written")" \
 join 4
 members_elect || give_up 'a primary'
 removed=$(member_beside "$primary" 4)
-check "node $removed is removed" vxc member remove "$removed"
+check "node $removed is removed" vxc member remove "$removed" --yes
 member_wait "$removed"
 equal 'the removed one ends with status 6' 6 "$member_status"
 check 'and says so' member_said 'was removed' "$removed"

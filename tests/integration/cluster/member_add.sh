@@ -47,8 +47,8 @@ check 'the command names the secret' grep -qF -- "--secret-file 'our secret'" pr
 kill -9 "${pids[4]}"
 table_says_silent() { vxc member list -o table | grep -qE 'node-b:7500.*silent for [0-9]+ s'; }
 check 'the table says that the lost member is silent' eventually table_says_silent
-check 'a script removes it' vxc member remove 4 </dev/null
+check 'a script removes it' vxc member remove 4 --yes </dev/null
 check 'three are left' test "$(vxc member list -o json | jq length)" = 3
-vxc member remove 3 </dev/null 2>said
+vxc member remove 3 --yes </dev/null 2>said
 check 'and a script is told what is left' grep -q 'now: 2 voters, failure tolerance 0' said
 finish

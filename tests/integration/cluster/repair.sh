@@ -33,7 +33,7 @@ is_synced() {
 }
 
 put() {
-    vxc map put m "$1" "$2"
+    vxc map put m "$1" "$2" --yes # only some keys have the tag of Vert.x
 }
 
 # put_damaged ID KEY: a row on that member's disk, damaged since it was written there.

@@ -128,7 +128,7 @@ check 'none of them writes a file' test ! -e no.snap
 
 members_elect
 for id in 1 2 3; do [ "$id" = "$primary" ] || kill -STOP "${member_pids[$id]}"; done
-"$VXC_BIN/vxc" -e "127.0.0.1:${member_ports[$primary]}" map put m uncommitted 1 2>/dev/null &
+"$VXC_BIN/vxc" -e "127.0.0.1:${member_ports[$primary]}" map put m uncommitted 1 --yes 2>/dev/null &
 at_exit "kill $! 2>/dev/null"
 eventually is_logged "$primary" uncommitted || give_up 'the primary appends an entry'
 check 'a primary without a quorum is replayed' vxc snapshot replay backup.snap out.snap --data "$primary"

@@ -39,7 +39,7 @@ start_by_discovery() {
 }
 
 switch_over() {
-    check "switchover to $2" eventually at "$1" site switchover "$2"
+    check "switchover to $2" eventually at "$1" site switchover "$2" --yes
 }
 
 check "an invalid site name is refused" \

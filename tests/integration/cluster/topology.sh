@@ -64,7 +64,7 @@ for label in a b; do start $label --site east; done
 has_members "$all" 2 0 >/dev/null || give_up 'a cluster is founded'
 start d --site west
 has_members "$all" 2 1 >/dev/null || give_up 'a standby joins'
-eventually at "$all" site switchover west >/dev/null 2>&1 || give_up 'the switchover'
+eventually at "$all" site switchover west --yes >/dev/null 2>&1 || give_up 'the switchover'
 check 'a switchover to a smaller site leaves a shortfall' says 'only 1 of 2 expected voters' check
 wipe a b
 for label in a b; do
@@ -98,7 +98,7 @@ start a --node-id 1 "${founders[@]}"
 start b --node-id 2 "${founders[@]}"
 start d --node-id 3 --site west --join "$(list a b)"
 at 'a b' member add --standby --id 3 "$(address_of d)" >/dev/null 2>&1 || give_up 'a standby is added'
-eventually at "$all" site switchover west >/dev/null 2>&1 || give_up 'the third switchover'
+eventually at "$all" site switchover west --yes >/dev/null 2>&1 || give_up 'the third switchover'
 wipe a b
 start a --node-id 1 "${founders[@]}"
 check 'a wiped founder learns that its cluster exists' logs a 'is a member of an existing cluster'

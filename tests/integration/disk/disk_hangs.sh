@@ -48,7 +48,7 @@ print(wire.Connection(sys.argv[1]).ask("map_put", map="m", key="k", value="after
 put_at_hung_primary >"$work/code" &
 direct=$!
 status=0
-timeout -s KILL "$hang_seconds" vxc --timeout 10m map put m k after 2>"$work/error" || status=$?
+timeout -s KILL "$hang_seconds" vxc --timeout 10m map put m k after --yes 2>"$work/error" || status=$?
 equal 'a write that the hang holds up is answered' 124 "$status"
 check 'its outcome is told as unknown' grep -E 'outcome (is )?unknown' "$work/error"
 wait "$direct"

@@ -170,7 +170,7 @@ is_or_becomes_primary() { # MEMBER; a transfer to the primary is an error
 eventually 'a pod that is to be removed is the primary' is_or_becomes_primary "$(member_id 4)"
 check 'the primary role moves to the first pod' admin member transfer "$(member_id 0)"
 for pod in 4 3; do
-    check "the member of pod $pod is removed" admin member remove "$(member_id "$pod")"
+    check "the member of pod $pod is removed" admin member remove "$(member_id "$pod")" --yes
 done
 stop_container pod-4
 stop_container pod-3
@@ -206,7 +206,7 @@ rm -r "$volumes/data-1-$name-2"
 start_pod 2
 wait_until "$hang_seconds" has_logged pod-2 "discovery waiting.*member remove $lost" ||
     give_up 'a pod without its data names the member to remove' "$(recent_logs)"
-check 'the member that a pod without its data names is removed' admin member remove "$lost"
+check 'the member that a pod without its data names is removed' admin member remove "$lost" --yes
 await_pods 2
 eventually 'the pod is a voter again' has_voters 3
 eventually 'the cluster is healthy' admin check --exclude disk_room --exclude disk_flushes

@@ -95,7 +95,7 @@ members_elect
 follower=$((primary % 3 + 1))
 touch "$work/slow$follower" "$work/slow$((follower % 3 + 1))"
 is_delayed() {
-    vxc -q -e "$(at "$primary")" --timeout 100ms map put m k v 2>/dev/null
+    vxc -q -e "$(at "$primary")" --timeout 100ms map put m k v --yes 2>/dev/null
     finds '"(writes_delayed|no_primary)"' check "$follower" "$(at "$follower")"
 }
 eventually 'writes that are not committed are reported' is_delayed

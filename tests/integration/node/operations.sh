@@ -84,7 +84,7 @@ first='vxcd --data d --host 10.0.0.1 --discover $NODES --expect 3 --tls certs/no
 says "$first"
 end TERM 3
 rm -r "$work/machine3/d"
-check 'a lost member is removed' wait_until "$hang_seconds" follow 'vxc member remove 3'
+check 'a lost member is removed' wait_until "$hang_seconds" follow 'vxc member remove 3 --yes'
 begin 3 "$(command_of 3)"
 check 'an empty node takes its place' wait_until "$hang_seconds" all_are_up 3
 
@@ -146,7 +146,7 @@ check 'the new member inherits the pin' grep -q -- "--cluster-id $ID" printed
 check 'and --require-auth' grep -q -- --require-auth printed
 begin 4 "$(cat printed)"
 wait "$add" || not_ok 'the new node becomes a voter' "$(cat said "$work/machine4/log")"
-check 'the old one is removed' follow 'vxc member remove 3'
+check 'the old one is removed' follow 'vxc member remove 3 --yes'
 export VERTX_CLUSTER_ENDPOINTS=10.0.0.1:7400,10.0.0.2:7400,10.0.0.4:7400
 check 'three again' wait_until "$hang_seconds" all_are_up 3
 

@@ -59,7 +59,6 @@ static void clear_slot(struct vxc_client_cache_slot *slot)
 {
     vxc_client_free(slot->client);
     free(slot->key);
-    vxc_buffer_free(&slot->checked);
     *slot = (struct vxc_client_cache_slot){.client = NULL};
 }
 

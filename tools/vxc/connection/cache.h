@@ -7,7 +7,6 @@
 #ifndef VXC_TOOLS_VXC_CONNECTION_CACHE_H
 #define VXC_TOOLS_VXC_CONNECTION_CACHE_H
 
-#include "base/bytes.h"
 #include "vxc/client.h"
 
 struct vxc_cli;
@@ -19,7 +18,6 @@ struct vxc_client_cache_slot {
     struct vxc_client *client; /* NULL if the slot is free */
     char *key;                 /* the client's settings, as text; owned */
     struct vxc_cli *cli;       /* the command now using the client */
-    struct vxc_buffer checked; /* the collections that typed/guard.c has sampled; owned */
     bool broken;               /* disconnected; must not be reused */
 };
 

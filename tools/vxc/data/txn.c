@@ -140,8 +140,7 @@ static bool holds_in_empty_namespace(const struct vxc_condition_on *c)
     return rv;
 }
 
-/* Encodes the operations for --type. Without it, checks on a terminal that Vert.x could read the
- * writes. */
+/* Encodes the operations for --type. Without it, checks that Vert.x could read the writes. */
 [[nodiscard]] static int
 encode_and_check_operations(struct vxc_txn *t, struct vxc_typed *typed,
                             uint64_t lost_ttls_ms[2][VXC_TRANSACTION_OPS_MAX])
@@ -186,8 +185,6 @@ encode_and_check_operations(struct vxc_txn *t, struct vxc_typed *typed,
     }
     const size_t branch = reply.found ? 0 : 1;
 
-    vxc_typed_guard_warn_after_writes(typed, t->calls[branch], t->counts[branch],
-                                      vxc_bytes(NULL, 0));
     for (size_t i = 0; i < t->counts[branch]; i++) {
         vxc_typed_guard_report_lost_ttl(typed, &t->calls[branch][i], lost_ttls_ms[branch][i],
                                         "\"keep_ttl\":true");

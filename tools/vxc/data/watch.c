@@ -295,7 +295,7 @@ static void finish_line(struct watcher *w)
     if (typed->encodes) {
         rv = vxc_typed_encode(typed, &read, "");
     } else if (!vxc_out_is_interactive(&typed->cli->out) ||
-               !vxc_typed_sample(typed, &read, NULL, 0)->is_tagged ||
+               !vxc_typed_sample(typed, &read)->is_tagged ||
                !vxc_typed_resolve_stored_form(typed, &read)) {
         return 0;
     } else if (!vxc_bytes_equal(*key, watch->key)) {

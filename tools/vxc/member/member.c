@@ -167,28 +167,29 @@ static const char *format_voter_counts(const struct voter_counts *s, char text[9
     return text;
 }
 
-/* Prompts before removing a voter; scripts continue without a prompt. Returns 0 or
- * VXC_EXIT_UNSAFE. */
+/* Returns 0 or VXC_EXIT_UNSAFE. */
 [[nodiscard]] static int confirm_voter_removal(struct vxc_cli *cli, const struct vxc_member *member,
                                                const struct voter_counts *now,
                                                const struct voter_counts *then)
 {
     char before[96], after[96], question[VXC_MEMBER_ADDRESS_SIZE + 512];
 
-    if (vxc_cli_has(cli, VXC_OPTION_YES) || !vxc_cli_can_prompt()) {
+    if (vxc_cli_has(cli, VXC_OPTION_YES)) {
         return 0;
     }
     (void)snprintf(question, sizeof question,
                    "node %" PRIu64 " (%s) is a voter, and its id cannot be reused after removal\n"
                    "  now         %s\n"
                    "  without it  %s%s\n"
-                   "  remove it?",
+                   "  %s",
                    member->id, member->address[0] == '\0' ? "address unknown" : member->address,
                    format_voter_counts(now, before), format_voter_counts(then, after),
                    failure_tolerance(then) < failure_tolerance(now)
                        ? "; to replace it, first run: vxc member add ADDRESS"
-                       : "");
-    return vxc_cli_prompt(cli, question);
+                       : "",
+                   vxc_cli_can_prompt() ? "remove it?" : "to remove it, add --yes");
+    return vxc_cli_can_prompt() ? vxc_cli_prompt(cli, question)
+                                : vxc_cli_fail(cli, VXC_EXIT_UNSAFE, "%s", question);
 }
 
 static int run_remove_or_demote(struct vxc_cli *cli)
@@ -390,8 +391,8 @@ const struct vxc_cli_command vxc_member_commands[] = {
      .arguments = "ID",
      .help = "remove a member permanently",
      .details = "The id cannot be reused. A removal that would cost the cluster its quorum exits "
-                "5. On a terminal, removing a voter shows the failure tolerance before and after, "
-                "and asks for confirmation unless --yes is given.",
+                "5. Removing a voter shows the failure tolerance before and after, and needs "
+                "confirmation, or --yes without a terminal.",
      .example = "vxc member remove 2",
      .args_min = 1,
      .args_max = 1,

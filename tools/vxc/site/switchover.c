@@ -44,8 +44,7 @@ static bool format_fewer_voters_warning(const struct switchover *s, const struct
     char risk[256], question[sizeof risk + 16];
 
     if (vxc_cli_has(cli, VXC_OPTION_YES) ||
-        !(is_spread ||
-          (format_fewer_voters_warning(s, site, risk, sizeof risk) && vxc_cli_can_prompt()))) {
+        !(is_spread || format_fewer_voters_warning(s, site, risk, sizeof risk))) {
         return 0;
     }
     if (is_spread) {

@@ -534,7 +534,7 @@ static int validate(struct import *import)
         const struct vxc_request write =
             vxc_import_request_of(input, &(struct vxc_entry_line){.kind = input->kind});
 
-        (void)vxc_typed_sample(&import->typed, &write, NULL, 0);
+        (void)vxc_typed_sample(&import->typed, &write);
     }
     return import->typed.status;
 }

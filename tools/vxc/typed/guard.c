@@ -12,8 +12,6 @@
 enum {
     ARGUMENTS_MAX = 4,             /* of a data command */
     INLINE_SIZE_MAX = 4 * VXC_KIB, /* largest argument in a suggested command */
-    /* for the collection names that a shell remembers per connection */
-    CHECKED_BYTES_MAX = 64 * VXC_KIB,
 };
 
 bool vxc_typed_guard_is_interactive(const struct vxc_cli *cli)
@@ -148,13 +146,14 @@ static const char *collection_noun(const struct vxc_request *request)
     return scan == VXC_CALL_MAP_SCAN ? "map" : scan == VXC_CALL_SET_SCAN ? "set" : "multimap";
 }
 
-/* Refuses the write or warns about it. `remedy` introduces `command`, which may be empty. */
+/* Refuses the write. An import with --yes only gets a warning, because --replace needs that option
+ * for another reason. `remedy` introduces `command`, which may be empty. */
 [[nodiscard]] static int refuse_or_warn(const struct vxc_typed *t, const struct vxc_request *write,
                                         const char *location, const char *reason,
                                         const char *remedy, const struct vxc_buffer *command)
 {
     const struct vxc_cli *cli = t->cli;
-    const bool refuses = vxc_typed_guard_is_interactive(cli) && !vxc_cli_has(cli, VXC_OPTION_YES);
+    const bool refuses = !vxc_cli_has(cli, VXC_OPTION_YES);
     char text[512];
 
     (void)snprintf(
@@ -195,7 +194,6 @@ static bool differs_from_java_encoding(const char *noun, struct vxc_bytes given,
     return true;
 }
 
-/* The result of checking a write on a terminal. */
 struct write_check {
     bool is_harmful;
     bool is_corrected;
@@ -213,14 +211,27 @@ static uint64_t removed_ttl_ms(struct vxc_typed *t, const struct vxc_request *wr
     return replaces && write->ttl_ms == 0 && vxc_typed_read_ttl(t, write, &ttl_ms) ? ttl_ms : 0;
 }
 
+/* The TTL whose removal is reported afterwards, which only a terminal gets; 0 = none. */
+static uint64_t reported_ttl_ms(struct vxc_typed *t, const struct vxc_request *write)
+{
+    return vxc_typed_guard_is_interactive(t->cli) ? removed_ttl_ms(t, write) : 0;
+}
+
 static struct write_check check_write(struct vxc_typed *t, const struct vxc_request *write)
 {
     struct write_check v = {.corrected = *write};
 
-    if (t->encodes || !vxc_typed_sample(t, write, NULL, 0)->is_tagged) {
+    if (t->encodes || vxc_cli_has(t->cli, VXC_OPTION_YES)) {
         return v;
     }
-    v.is_corrected = vxc_typed_resolve_stored_form(t, &v.corrected);
+    t->guards_write = true;
+    const bool is_tagged = vxc_typed_sample(t, write)->is_tagged;
+
+    v.is_corrected = is_tagged && vxc_typed_resolve_stored_form(t, &v.corrected);
+    t->guards_write = false;
+    if (!is_tagged || t->status != 0) {
+        return v;
+    }
     v.is_harmful =
         vxc_typed_guard_java_cannot_read(write, v.reason) ||
         (v.is_corrected &&
@@ -230,25 +241,14 @@ static struct write_check check_write(struct vxc_typed *t, const struct vxc_requ
     return v;
 }
 
-int vxc_typed_guard_check_command(struct vxc_typed *t, struct vxc_request *request,
+int vxc_typed_guard_check_command(struct vxc_typed *t, const struct vxc_request *request,
                                   uint64_t *lost_ttl_ms)
 {
     struct vxc_buffer command = {0};
-    char reason[VXC_TYPED_GUARD_REASON_SIZE];
     int rv = 0;
 
     *lost_ttl_ms = 0;
     if (!vxc_typed_is_storing_operation(request->operation)) {
-        return 0;
-    }
-    if (!vxc_typed_guard_is_interactive(t->cli)) {
-        /* Request the old value: the write may replace the collection's only value with a type tag,
-         * and a later sample could then not recognize a Vert.x collection. */
-        if (request->operation == VXC_CALL_MAP_PUT &&
-            !is_invalid_vertx_encoding("key", request->key, reason) &&
-            is_invalid_vertx_encoding("value", request->value, reason)) {
-            request->flags |= VXC_REQUEST_WANT_OLD;
-        }
         return 0;
     }
     const struct write_check v = check_write(t, request);
@@ -265,7 +265,7 @@ int vxc_typed_guard_check_command(struct vxc_typed *t, struct vxc_request *reque
                            &command);
         vxc_buffer_free(&command);
     }
-    *lost_ttl_ms = rv == 0 ? removed_ttl_ms(t, request) : 0;
+    *lost_ttl_ms = rv == 0 ? reported_ttl_ms(t, request) : 0;
     return rv != 0 ? rv : t->status;
 }
 
@@ -283,13 +283,12 @@ int vxc_typed_guard_check_txn_operation(struct vxc_typed *t, const struct vxc_re
     struct vxc_buffer fields = {0};
 
     *lost_ttl_ms = 0;
-    if (!vxc_typed_is_storing_operation(call->operation) ||
-        !vxc_typed_guard_is_interactive(t->cli)) {
+    if (!vxc_typed_is_storing_operation(call->operation)) {
         return 0;
     }
     const struct write_check v = check_write(t, call);
 
-    *lost_ttl_ms = removed_ttl_ms(t, call);
+    *lost_ttl_ms = reported_ttl_ms(t, call);
     if (!v.is_harmful) {
         return t->status;
     }
@@ -315,7 +314,8 @@ int vxc_typed_guard_check_import_line(struct vxc_typed *t, const struct vxc_requ
     char location[32];
     int rv;
 
-    if (t->encodes || !vxc_typed_sample(t, write, NULL, 0)->is_tagged) {
+    t->guards_write = true;
+    if (t->encodes || !vxc_typed_sample(t, write)->is_tagged) {
         return t->status;
     }
     (void)snprintf(location, sizeof location, "line %" PRIu64, line);
@@ -330,63 +330,6 @@ int vxc_typed_guard_check_import_line(struct vxc_typed *t, const struct vxc_requ
 }
 
 /* ---- after a write ---- */
-
-/* Whether an earlier command of the shell has checked the collection. `add` records it. */
-static bool was_collection_checked(const struct vxc_cli *cli, const struct vxc_request *write,
-                                   bool add)
-{
-    const uint32_t scan = (uint32_t)vxc_typed_scan_operation_for(write->operation);
-
-    if (cli->slot == NULL) {
-        return false;
-    }
-    struct vxc_buffer *checked = &cli->slot->checked;
-
-    for (struct vxc_reader r = vxc_reader(vxc_buffer_slice(checked)); vxc_reader_left(&r) > 0;) {
-        const uint32_t known = vxc_reader_u32(&r);
-
-        if (vxc_slice_equal(vxc_reader_bytes(&r), vxc_slice_of(write->name)) && known == scan) {
-            return true;
-        }
-    }
-    if (add) {
-        checked->size = checked->size > CHECKED_BYTES_MAX ? 0 : checked->size;
-        (void)vxc_typed_ok_or_exit_on_oom(vxc_buffer_put_u32(checked, scan));
-        (void)vxc_typed_ok_or_exit_on_oom(vxc_buffer_put_bytes(checked, vxc_slice_of(write->name)));
-    }
-    return false;
-}
-
-void vxc_typed_guard_warn_after_writes(struct vxc_typed *t, const struct vxc_request *requests,
-                                       size_t count, struct vxc_bytes old)
-{
-    const bool was_valid = vxc_value_parse(vxc_slice_of(old)).problem == NULL;
-    char reason[VXC_TYPED_GUARD_REASON_SIZE];
-
-    for (size_t i = 0; i < count && !t->encodes && !vxc_typed_guard_is_interactive(t->cli); i++) {
-        const struct vxc_request *write = &requests[i];
-
-        if (!vxc_typed_guard_java_cannot_read(write, reason) ||
-            was_collection_checked(t->cli, write, false)) {
-            continue;
-        }
-        const struct vxc_collection_sample *sample = vxc_typed_sample(t, write, requests, count);
-        const bool is_tagged =
-            sample->rows > 0
-                ? sample->is_tagged
-                : was_valid && vxc_value_parse(vxc_slice_of(write->key)).problem == NULL;
-
-        if (sample->rows > 0 || is_tagged || t->has_failed || old.data != NULL) {
-            (void)was_collection_checked(t->cli, write, true);
-        }
-        if (is_tagged) {
-            (void)refuse_or_warn(t, write, "", reason,
-                                 "correct or remove the entry, and write with --type auto",
-                                 &(struct vxc_buffer){0});
-            return;
-        }
-    }
-}
 
 void vxc_typed_guard_report_lost_ttl(struct vxc_typed *t, const struct vxc_request *write,
                                      uint64_t lost_ttl_ms, const char *option)

@@ -1,9 +1,7 @@
 /* Protects the collections of Vert.x applications from writes that the applications cannot read,
  * and explains lookups that miss for lack of a type tag. With --type, nothing is checked.
  *
- * On a terminal, such a write is refused unless --yes is given. In a script it takes effect and is
- * reported afterwards, so that the check cannot change the outcome or the timing of a failure. A
- * script samples the collection only after a write that is not validly tagged.
+ * Such a write is refused unless --yes is given.
  */
 #ifndef VXC_TOOLS_TYPED_GUARD_H
 #define VXC_TOOLS_TYPED_GUARD_H
@@ -21,24 +19,19 @@ bool vxc_typed_guard_java_cannot_read(const struct vxc_request *write,
 
 /* These return 0 if the write may proceed, or an exit status after a message. */
 
-/* Call before the request of a command. It may add VXC_REQUEST_WANT_OLD. *lost_ttl_ms is the TTL
- * that the write removes, or 0. */
+/* Call before the request of a command. *lost_ttl_ms is the TTL that the write removes, or 0. */
 [[nodiscard]] int vxc_typed_guard_check_command(struct vxc_typed *typed,
-                                                struct vxc_request *request, uint64_t *lost_ttl_ms);
+                                                const struct vxc_request *request,
+                                                uint64_t *lost_ttl_ms);
 /* Call before a transaction, for each operation. `location` names it, such as "then[0]". */
 [[nodiscard]] int vxc_typed_guard_check_txn_operation(struct vxc_typed *typed,
                                                       const struct vxc_request *call,
                                                       const char *location, uint64_t *lost_ttl_ms);
 /* Call before an import writes a line for which vxc_typed_guard_java_cannot_read() gave `reason`.
- * Uses only the operation and name of `write`. Even in a script, this check precedes the write. */
+ * Uses only the operation and name of `write`. */
 [[nodiscard]] int vxc_typed_guard_check_import_line(struct vxc_typed *typed,
                                                     const struct vxc_request *write, uint64_t line,
                                                     const char *reason);
-
-/* Call after `count` requests have taken effect. `old` is the value that a single write replaced;
- * otherwise its data is NULL. */
-void vxc_typed_guard_warn_after_writes(struct vxc_typed *typed, const struct vxc_request *requests,
-                                       size_t count, struct vxc_bytes old);
 
 /* Call after a write that was predicted to remove a TTL. If the TTL is gone, a message names the
  * option or field that would have kept it. */

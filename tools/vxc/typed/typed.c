@@ -108,6 +108,11 @@ bool vxc_typed_is_storing_operation(int operation)
            vxc_op_has_effect(vxc_message_op((uint16_t)operation), VXC_EFFECTS_STORE);
 }
 
+static bool needs_lookups(const struct vxc_typed *t)
+{
+    return t->encodes || t->guards_write;
+}
+
 /* Sends a request and leaves the response in t->reply. Reports a failure only if `is_required`. */
 static bool look_up(struct vxc_typed *t, struct vxc_request request, bool is_required)
 {
@@ -125,28 +130,16 @@ static bool look_up(struct vxc_typed *t, struct vxc_request request, bool is_req
     vxc_reply_free(&t->reply);
     const int code = vxc_client_call(cli->client, &request, &t->reply);
 
-    if (code != VXC_OK && is_required) {
+    /* Whoever may not read may not write either, and the write reports the permission it needs. */
+    if (code != VXC_OK && is_required && (t->encodes || code != VXC_EDENIED)) {
         t->status = vxc_cli_fail_code(cli, code, t->reply.message);
     }
     t->has_failed = code != VXC_OK;
     return code == VXC_OK;
 }
 
-/* Whether `write` stored this row. `value` has NULL data in a scan of keys. */
-static bool is_row_stored_by_write(const struct vxc_request *scan, struct vxc_bytes key,
-                                   struct vxc_bytes value, const struct vxc_request *write)
-{
-    const bool is_set = scan->operation == VXC_CALL_SET_SCAN;
-
-    return vxc_typed_is_storing_operation(write->operation) &&
-           vxc_bytes_equal(write->name, scan->name) &&
-           vxc_bytes_equal(is_set ? write->value : write->key, key) &&
-           (value.data == NULL || vxc_bytes_equal(write->value, value));
-}
-
-/* Fills t->sample from one page. Returns whether any key is valid, including the written ones. */
-static bool read_sample(struct vxc_typed *t, struct vxc_request scan,
-                        const struct vxc_request *written, size_t count)
+/* Fills t->sample from one page. Returns whether any key is valid. */
+static bool read_sample(struct vxc_typed *t, struct vxc_request scan)
 {
     struct vxc_collection_sample *s = &t->sample;
     struct vxc_bytes first, second;
@@ -156,21 +149,17 @@ static bool read_sample(struct vxc_typed *t, struct vxc_request scan,
     s->rows = 0;
     scan.limit_rows = SAMPLE_ROWS_MAX;
     scan.limit_bytes = SAMPLE_BYTES_MAX;
-    const bool has_page = look_up(t, scan, t->encodes);
+    const bool has_page = look_up(t, scan, needs_lookups(t));
 
     while (has_page && vxc_rows_next(&t->reply.rows, &first, &second)) {
         second = scan.what == VXC_ROWS_KEYS ? vxc_bytes(NULL, 0) : second;
         const struct vxc_value key = vxc_value_parse(vxc_slice_of(first));
         const struct vxc_value value =
             second.data != NULL ? vxc_value_parse(vxc_slice_of(second)) : key;
-        bool is_own = false;
 
-        for (size_t i = 0; i < count && !is_own; i++) {
-            is_own = is_row_stored_by_write(&scan, first, second, &written[i]);
-        }
-        s->rows += !is_own;
+        s->rows++;
         has_valid_key = has_valid_key || key.problem == NULL;
-        if (!is_own && key.problem == NULL && value.problem == NULL) {
+        if (key.problem == NULL && value.problem == NULL) {
             s->key_tag = valid == 0 || s->key_tag == key.tag ? key.tag : 0;
             s->value_tag = valid == 0 || s->value_tag == value.tag ? value.tag : 0;
             valid++;
@@ -181,9 +170,7 @@ static bool read_sample(struct vxc_typed *t, struct vxc_request scan,
 }
 
 const struct vxc_collection_sample *vxc_typed_sample(struct vxc_typed *t,
-                                                     const struct vxc_request *request,
-                                                     const struct vxc_request *written,
-                                                     size_t count)
+                                                     const struct vxc_request *request)
 {
     struct vxc_request scan = vxc_request(vxc_typed_scan_operation_for(request->operation));
     struct vxc_collection_sample *s = &t->sample;
@@ -200,9 +187,9 @@ const struct vxc_collection_sample *vxc_typed_sample(struct vxc_typed *t,
     /* Keys are sampled first, so that a script never fetches the large values of non-Vert.x
      * programs. */
     scan.what = VXC_ROWS_KEYS;
-    if (read_sample(t, scan, written, count) && scan.operation != VXC_CALL_SET_SCAN) {
+    if (read_sample(t, scan) && scan.operation != VXC_CALL_SET_SCAN) {
         scan.what = VXC_ROWS_ENTRIES;
-        (void)read_sample(t, scan, written, count);
+        (void)read_sample(t, scan);
     }
     return s;
 }
@@ -330,7 +317,7 @@ static bool encode_with_inferred_type(struct vxc_typed *t, const struct vxc_requ
 {
     const struct vxc_slice text = vxc_slice_of(*a->bytes);
     const struct vxc_value given = vxc_value_parse(text);
-    const struct vxc_collection_sample *sample = vxc_typed_sample(t, request, NULL, 0);
+    const struct vxc_collection_sample *sample = vxc_typed_sample(t, request);
     const bool is_stored =
         vxc_typed_is_storing_operation(request->operation) && a->bytes != &request->expected;
     const int first = text.size > 0 ? text.data[0] : 0;
@@ -372,7 +359,8 @@ static bool collection_contains(struct vxc_typed *t, const struct vxc_request *r
     contains.name = request->name;
     contains.key = request->key;
     *(a->is_key ? &contains.key : &contains.value) = vxc_bytes_of(bytes);
-    return bytes.size <= VXC_KEY_SIZE_MAX && look_up(t, contains, t->encodes) && t->reply.found;
+    return bytes.size <= VXC_KEY_SIZE_MAX && look_up(t, contains, needs_lookups(t)) &&
+           t->reply.found;
 }
 
 /* Finds up to two tags under which the text exists. */
@@ -475,7 +463,7 @@ static bool resolve_values(struct vxc_typed *t, struct vxc_request *request)
 
     get.name = request->name;
     get.key = request->key;
-    if (t->value_tag == 0 && t->is_found && look_up(t, get, t->encodes)) {
+    if (t->value_tag == 0 && t->is_found && look_up(t, get, needs_lookups(t))) {
         current = t->reply; /* take ownership: a sample may follow */
         t->reply = (struct vxc_reply){0};
     }

@@ -4,8 +4,8 @@
  * With --type, arguments are text and are encoded. Without it they are stored bytes, and the same
  * functions compute what the user probably meant, for the messages of guard.h.
  *
- * The lookups need only read permission, which every writer has. With --type, a failed lookup fails
- * the command. Without it, the failure is silent and ends all further lookups.
+ * The lookups need only read permission, which every writer has. With --type or before a write, a
+ * failed lookup fails the command. Otherwise the failure is silent and ends all further lookups.
  */
 #ifndef VXC_TOOLS_TYPED_TYPED_H
 #define VXC_TOOLS_TYPED_TYPED_H
@@ -34,6 +34,7 @@ struct vxc_typed {
     char key_tag;          /* from --type; 0 = auto */
     char value_tag;        /* from --type; 0 = auto */
     bool accepts_untagged; /* an existing key without a tag matches, as in a plain read */
+    bool guards_write;     /* the lookups decide whether a write is refused */
 
     /* results */
     bool has_failed;   /* a lookup has failed */
@@ -59,12 +60,10 @@ int vxc_typed_scan_operation_for(int operation);
 /* Whether the operation stores a key or value in a map, set or multimap. */
 bool vxc_typed_is_storing_operation(int operation);
 
-/* Samples a request's collection, unless it was just sampled. Skips rows that match one of the
- * `count` requests in `written`. The sample is empty if the lookup fails. */
+/* Samples a request's collection, unless it was just sampled. The sample is empty if the lookup
+ * fails. */
 const struct vxc_collection_sample *vxc_typed_sample(struct vxc_typed *typed,
-                                                     const struct vxc_request *request,
-                                                     const struct vxc_request *written,
-                                                     size_t count);
+                                                     const struct vxc_request *request);
 
 /* Replaces a request's key, value and expected value with their stored forms, valid until deinit.
  * Each takes its type from --type, else the existing entry, else the sample, else its first

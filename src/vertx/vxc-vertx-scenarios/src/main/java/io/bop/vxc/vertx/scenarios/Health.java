@@ -176,7 +176,7 @@ public abstract class Health extends Scenario {
         awaitDown(replaced, "waiting to join", "vxc member remove " + id);
         assertEquals(2, of(replaced.adding("n")));
         awaitUp(nodes.get(1));
-        cluster.operator.vxc("member", "remove", id);
+        cluster.operator.vxc("member", "remove", id, "--yes");
         assertNotEquals("standby", awaitUp(replaced).getString("role"));
 
         assertEquals("standby", awaitUp(cluster.start(3)).getString("role"));
