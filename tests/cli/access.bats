@@ -101,7 +101,6 @@ run_permitted() {
         vxc "${namespace[@]}" --yes "$@" ;;
     2) attempt "$expected" vxc --context "$user" --yes "$@" ;;
     esac
-    [[ $errors != *ignored* ]]
 }
 
 @test "every command works with the least permission, on all of its connections" {
@@ -112,11 +111,14 @@ run_permitted() {
 }
 
 run_with_bad_tokens() {
-    local status=5
+    local status=5 namespace=(-n shop)
     [ "$1" != check ] || status=3
-    attempt "$status" vxc --tls certs/admin --token-file empty.token -n shop --yes "$@"
+    case $class in
+    any | operator) namespace=() ;;
+    esac
+    attempt "$status" vxc --tls certs/admin --token-file empty.token "${namespace[@]}" --yes "$@"
     says 'empty.token: the token file is empty'
-    attempt "$status" vxc --tls certs/admin --token-file revoked.token -n shop --yes "$@"
+    attempt "$status" vxc --tls certs/admin --token-file revoked.token "${namespace[@]}" --yes "$@"
     grep -q 'unknown or revoked token' err out || { cat err out >&2; false; }
 }
 
@@ -148,10 +150,9 @@ run_as_tenant() {
 }
 
 run_in_missing_namespace() {
-    [ "$1" != debug ] || return 0 # takes seconds, and connects as doctor does
     attempt '*' vxc --context operator -n ghost --yes "$@"
     case $class in
-    any | operator) if [ "$1" = dump ]; then says 'no such namespace'; else says '--namespace is ignored'; fi ;;
+    any | operator) if [ "$1" = dump ]; then says 'no such namespace'; else says 'omit the option'; fi ;;
     filters) attempt '[05]' vxc --context tenant -n ghost --yes "$@" ;;
     esac
 }
@@ -164,13 +165,17 @@ run_in_missing_namespace() {
 }
 
 run_local() {
-    attempt "$expected" vxc --tls trust --token-file empty.token -n shop "$@"
-    says '--namespace is ignored'
-    says '--token-file is ignored'
-    says '--tls is ignored'
+    case $1 in help | version) ;; *)
+        for option in --tls=trust --token-file=empty.token --namespace=shop; do
+            attempt 2 vxc "$option" "$@"
+            says "${option%=*} has no effect"
+        done
+        ;;
+    esac
+    attempt "$expected" vxc --context tenant "$@"
 }
 
-@test "a local command reports options without effect, but not inherited settings" {
+@test "a local command rejects options without effect, but not inherited settings" {
     each_row local run_local
     VERTX_CLUSTER_TOKEN_FILE=absent exits 0 vxc --context tenant version
     says_nothing

@@ -75,7 +75,8 @@ setup() {
     exits 2 vxc --context encrypted ping
     says "$PWD/certificates"
     exits 0 vxc ping -e "$NODE"
-    exits 0 vxc --context encrypted --tls '' ping
+    exits 2 vxc --context encrypted --tls '' ping
+    exits 2 vxc -e "$NODE" --tls-name address ping
 }
 
 @test "the command of lock run gets the context, and nothing of it without its endpoints" {
@@ -224,10 +225,12 @@ setup() {
     prints greetings
 }
 
-@test "a repeated setting gets a warning, because a context line may be missing" {
+@test "a repeated setting is an error, because a context line may be missing" {
     mkdir -p "${FILE%/*}"
     printf '%s\n' 'use = b' 'use = a' 'context = a' 'endpoints = 127.0.0.1:1' "endpoints = $NODE" >"$FILE"
-    exits 0 vxc ping
+    exits 2 vxc ping
     says "$FILE:2: \"use\" is repeated"
-    says "$FILE:5: \"endpoints\" is repeated"
+    sed -i 1d "$FILE"
+    exits 2 vxc ping
+    says "$FILE:4: \"endpoints\" is repeated"
 }

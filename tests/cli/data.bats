@@ -81,16 +81,12 @@ load helper
     exits 1 vxc map destroy made --yes
 }
 
-@test "--value64 warns if it applies to no argument, and the input is stored unchanged" {
+@test "--value64 is an error if it applies to no argument" {
     printf YQ== >encoded
-    exits 0 vxc map put undecoded stdin - --value64 <encoded
-    says 'warning: --value64 has no effect'
-    exits 0 vxc map put undecoded file --file encoded --value64
-    says 'warning: --value64 has no effect'
-    for key in stdin file; do
-        exits 0 vxc map get undecoded "$key"
-        prints YQ==
-    done
+    exits 2 vxc map put undecoded k - --value64 <encoded
+    says '--value64 has no effect'
+    exits 2 vxc map put undecoded k --file encoded --value64
+    exits 1 vxc map get undecoded k
     exits 0 vxc map put undecoded argument YQ== --value64
     says_nothing
     exits 0 vxc map replace-if undecoded argument YQ== - --value64 <encoded # applies to EXPECTED
@@ -399,10 +395,11 @@ watches() {
         exits 0 vxc -n knwon "${command[@]}" -o json
         prints '[]'
     done
-    for words in 'map export m' status ping 'member list' 'session list' 'namespace list' dump version; do
+    for words in 'map export m' 'session list' dump version; do
         read -ra command <<<"$words"
         exits 0 vxc -n knwon "${command[@]}"
     done
+    exits 2 vxc -n knwon status
     exits 2 vxc -n knwon map get m k --key64
     exits 4 vxc -n knwon map replace-if m k v w
     looks='"then":[{"op":"map get","map":"m","key":"k"},{"op":"counter get","counter":"c"}]'

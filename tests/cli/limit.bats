@@ -49,8 +49,8 @@ audited() {
     says 'not a wildcard'
     exits 1 vxc limit set user-sessions nobody 1
     says 'user not found'
-    exits 1 vxc -n shop limit remove namespace-bytes other
-    says '--namespace is ignored'
+    exits 2 vxc -n shop limit remove namespace-bytes other
+    says '--namespace has no effect'
     exits 1 vxc -n shpo limit list
     says 'namespace "shpo" does not exist'
     exits 0 vxc limit set namespace-bytes shpo 1G

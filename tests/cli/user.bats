@@ -69,12 +69,13 @@ has() {
     exits 2 vxc user add x --certificate 'a b'
 }
 
-@test "a grant that is probably mistyped gets a warning" {
+@test "a grant that is probably mistyped needs --yes" {
     exits 0 vxc user add typist --grant 'write:*'
     says_nothing
     for grant in write:a,read:b 'write:shop/*' 'write:shop*' $'write:shop\r'; do
-        exits 0 vxc user set typist --add-grant "$grant"
+        exits 7 vxc user set typist --add-grant "$grant"
         says 'may not permit what you expect'
+        exits 0 vxc user set typist --add-grant "$grant" --yes
     done
 }
 

@@ -171,7 +171,7 @@ def restore(d, rng):
             machine.wipe()
     config.write_text(f"data = {first.data}\nport = {first.port}\nsite = {first.site}\nexpect = {d.expect}\n"
                       f"discover = {','.join(m.address for m in d.machines)}\nsecret-file = {d.secret}\n")
-    done = d.vxc("snapshot", "restore", snapshot, "--config", config)
+    done = d.vxc("snapshot", "restore", snapshot, "--config", config, user=None)
     assert done.returncode == 0, done.stderr
     start_all(machines, rng)
     return f"restore on {first}"

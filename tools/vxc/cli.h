@@ -212,6 +212,8 @@ struct vxc_cli_command {
     bool destructive;
     /* marks a command with a `run` function as read-only, which allows --max-staleness */
     bool only_reads;
+    bool is_offline; /* never connects to a cluster; nor do others with --data or --snapshot */
+    bool connects_with_data;         /* the exception: it connects despite --data */
     bool uses_namespace;             /* honors --namespace despite VXC_SCOPE_CLUSTER */
     int stop_after;                  /* option parsing stops after this many arguments; 0 = never */
     int (*run)(struct vxc_cli *cli); /* replaces operation, fields and show */
@@ -221,7 +223,7 @@ struct vxc_cli_command {
 
 /* What --namespace means to the commands of a family. */
 enum vxc_namespace_scope {
-    VXC_SCOPE_CLUSTER, /* ignored: they concern the whole cluster, or no cluster */
+    VXC_SCOPE_CLUSTER, /* rejected: they concern the whole cluster, or no cluster */
     VXC_SCOPE_DATA,    /* they work in the namespace; a write creates it */
     VXC_SCOPE_FILTER,  /* filters the results, never creates it; absent or "*" = all */
     VXC_SCOPE_FORWARD, /* they interpret or forward the option themselves */

@@ -415,6 +415,7 @@ const struct vxc_cli_command vxc_explain_commands[] = {
                 "vxc explain disk_slow\n"
                 "vxc explain vxcd 6",
      .args_max = -1,
+     .is_offline = true,
      .run = run},
     {0},
 };

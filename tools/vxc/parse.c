@@ -533,9 +533,13 @@ static bool is_cluster_read_command(const struct vxc_cli *cli)
     if ((cli->command->options & VXC_OPTION_BIT(TOKEN_OUT)) != 0) {
         vxc_user_resolve_token_options(cli);
     }
-    const int rv = vxc_credentials_export(cli);
+    int rv = vxc_credentials_export(cli);
 
-    return rv != 0 || forwards_options(cli) ? rv : vxc_context_enter(cli);
+    if (rv != 0 || forwards_options(cli)) {
+        return rv;
+    }
+    rv = vxc_context_enter(cli);
+    return rv != 0 ? rv : vxc_credentials_reject_unused(cli);
 }
 
 [[nodiscard]] static int run_command(struct vxc_cli *cli)
@@ -555,7 +559,6 @@ static bool is_cluster_read_command(const struct vxc_cli *cli)
     rv = cli->command->run != NULL ? cli->command->run(cli) : vxc_cli_run_single_request(cli);
     if (rv <= VXC_EXIT_FALSE && !forwards_options(cli)) {
         vxc_view_explain_empty_result(cli, rv);
-        vxc_credentials_report_unused(cli);
     }
     return rv;
 }

@@ -84,8 +84,10 @@
                             "the value is specified twice: use either the argument or --file");
     }
     if (rv == 0 && vxc_cli_has(cli, VXC_OPTION_VALUE64) && !value64_applies) {
-        vxc_cli_warn("--value64 has no effect: it applies to arguments, not to standard input or "
-                     "--file; decode the input with base64 -d, or omit the option");
+        return vxc_cli_fail(
+            cli, VXC_EXIT_USAGE,
+            "--value64 has no effect: it applies to arguments, not to standard input or "
+            "--file; decode the input with base64 -d, or omit the option");
     }
     return rv;
 }

@@ -154,34 +154,31 @@ const char *vxc_credentials_advice(const struct vxc_cli *cli, enum vxc_failure_c
 
 /* ---- options without effect ---- */
 
-/* Whether the command connected to a cluster. Data commands always count unless they read a
- * snapshot, because `lock run` connects from a separate process. */
-static bool has_connected(const struct vxc_cli *cli)
+static bool is_offline(const struct vxc_cli *cli)
 {
-    return cli->endpoints[0] != '\0' ||
-           (cli->family->scope == VXC_SCOPE_DATA && !vxc_cli_has(cli, VXC_OPTION_SNAPSHOT));
+    return cli->command->is_offline || vxc_cli_has(cli, VXC_OPTION_SNAPSHOT) ||
+           (vxc_cli_has(cli, VXC_OPTION_DATA) && !cli->command->connects_with_data);
 }
 
-void vxc_credentials_report_unused(const struct vxc_cli *cli)
+int vxc_credentials_reject_unused(const struct vxc_cli *cli)
 {
-    const char *tls = vxc_cli_explicit_option(cli, VXC_OPTION_TLS);
+    const char *tls = cli->value[VXC_OPTION_TLS];
 
-    if (!has_connected(cli)) {
-        for (size_t i = 0; i < SETTINGS_COUNT; i++) {
-            if (vxc_cli_explicit_option(cli, settings[i].id) != NULL) {
-                vxc_cli_print_message(cli,
-                                      "--%s is ignored: this command did not connect to a cluster",
-                                      vxc_options[settings[i].id].name);
-            }
+    for (size_t i = 0; is_offline(cli) && i < SETTINGS_COUNT; i++) {
+        if (vxc_cli_explicit_option(cli, settings[i].id) != NULL) {
+            return vxc_cli_fail(cli, VXC_EXIT_USAGE,
+                                "--%s has no effect: this command connects to no cluster; omit "
+                                "the option",
+                                vxc_options[settings[i].id].name);
         }
-        return;
     }
-    if (vxc_cli_explicit_option(cli, VXC_OPTION_TLS_NAME) != NULL &&
-        env_variable(TLS_VARIABLE) == NULL) {
-        vxc_cli_print_message(
-            cli, "--tls-name is ignored: without --tls the connection is not encrypted");
+    if (tls != NULL && tls[0] == '\0') { /* probably an unset shell variable */
+        return vxc_cli_fail(cli, VXC_EXIT_USAGE, "--tls \"\": expected a directory");
     }
-    if (tls != NULL && tls[0] == '\0') {
-        vxc_cli_print_message(cli, "--tls is an empty string: the connection is not encrypted");
+    if (cli->value[VXC_OPTION_TLS_NAME] != NULL && env_variable(TLS_VARIABLE) == NULL &&
+        !is_offline(cli)) {
+        return vxc_cli_fail(cli, VXC_EXIT_USAGE,
+                            "--tls-name has no effect: add --tls DIR to encrypt the connection");
     }
+    return 0;
 }

@@ -27,7 +27,8 @@ const char *vxc_credentials_token_file(void);
 /* The remedy for VXC_EDENIED. */
 const char *vxc_credentials_advice(const struct vxc_cli *cli, enum vxc_failure_cause cause);
 
-/* Called after a command has run: reports connection options that had no effect. */
-void vxc_credentials_report_unused(const struct vxc_cli *cli);
+/* Called once the context applies. Fails if a connection option would have no effect. Returns 0, or
+ * an exit status after a message. */
+[[nodiscard]] int vxc_credentials_reject_unused(const struct vxc_cli *cli);
 
 #endif

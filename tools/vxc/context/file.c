@@ -4,7 +4,6 @@
 #include "base/memory.h"
 #include "base/text/endpoint.h"
 #include "base/text/settings.h"
-#include "tools/vxc/cli.h"
 #include "tools/vxc/text/text.h"
 
 #include <errno.h>
@@ -176,12 +175,13 @@ void vxc_contexts_free(struct vxc_contexts *contexts)
                : vxc_error_set(err, VXC_ENOMEM, "out of memory");
 }
 
-/* Not called for completion, which passes a NULL `err` and must print nothing. */
-static void warn_repeated(const struct vxc_contexts *contexts, unsigned line, const char *name)
+[[nodiscard]] static int fail_repeated(const struct vxc_contexts *contexts, unsigned line,
+                                       const char *name, struct vxc_error *err)
 {
-    vxc_cli_warn("%s:%u: \"%s\" is repeated and overrides the earlier value; remove one, or add "
-                 "the missing line \"context = NAME\"",
-                 contexts->path, line, name);
+    return vxc_error_set(err, VXC_EINVAL,
+                         "%s:%u: \"%s\" is repeated; remove one, or add the missing line "
+                         "\"context = NAME\"",
+                         contexts->path, line, name);
 }
 
 static int on_setting(void *data, unsigned line, const char *name, const char *value,
@@ -192,8 +192,8 @@ static int on_setting(void *data, unsigned line, const char *name, const char *v
     const char *problem;
 
     if (strcmp(name, "use") == 0) {
-        if (contexts->in_use[0] != '\0' && err != NULL) {
-            warn_repeated(contexts, line, name);
+        if (contexts->in_use[0] != '\0') {
+            return fail_repeated(contexts, line, name, err);
         }
         contexts->in_use = value;
         return 0;
@@ -221,8 +221,8 @@ static int on_setting(void *data, unsigned line, const char *name, const char *v
         return vxc_error_set(err, VXC_EINVAL, "%s:%u: %s = %s: %s", contexts->path, line, name,
                              value, problem);
     }
-    if (contexts->list[contexts->count - 1].value[setting] != NULL && err != NULL) {
-        warn_repeated(contexts, line, name);
+    if (contexts->list[contexts->count - 1].value[setting] != NULL) {
+        return fail_repeated(contexts, line, name, err);
     }
     contexts->list[contexts->count - 1].value[setting] = value[0] != '\0' ? value : NULL;
     return 0;

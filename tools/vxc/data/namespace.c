@@ -175,17 +175,26 @@ const char *vxc_namespace_filter(const struct vxc_cli *cli)
     return name != NULL && strcmp(name, "*") == 0 ? NULL : name;
 }
 
-static void ignore_namespace_option(struct vxc_cli *cli)
+int vxc_namespace_reject_option(struct vxc_cli *cli, const char *why)
 {
-    const char *name = vxc_cli_explicit_option(cli, VXC_OPTION_NAMESPACE);
+    cli->value[VXC_OPTION_NAMESPACE] = NULL;
+    return vxc_cli_explicit_option(cli, VXC_OPTION_NAMESPACE) == NULL
+               ? 0
+               : vxc_cli_fail(cli, VXC_EXIT_USAGE, "--namespace has no effect: %s; omit the option",
+                              why);
+}
+
+[[nodiscard]] static int leave_namespace(struct vxc_cli *cli)
+{
     const bool is_argument = strncmp(cli->command->arguments, "NAMESPACE", 9) == 0;
 
-    if (name != NULL && !is_argument) {
-        vxc_cli_print_message(cli, "--namespace is ignored: %s%s%s is not limited to a namespace",
-                              cli->family->name, cli->command->name[0] != '\0' ? " " : "",
-                              cli->command->name);
+    if (!is_argument && cli->family->group != VXC_GROUP_TOOL) {
+        return vxc_namespace_reject_option(cli, "this command is not limited to a namespace");
     }
+    const int rv = is_argument ? vxc_namespace_set_from_argument(cli) : 0;
+
     cli->value[VXC_OPTION_NAMESPACE] = NULL;
+    return rv;
 }
 
 int vxc_namespace_apply_option(struct vxc_cli *cli, bool *namespace_missing)
@@ -193,10 +202,7 @@ int vxc_namespace_apply_option(struct vxc_cli *cli, bool *namespace_missing)
     *namespace_missing = false;
     switch (cli->family->scope) {
     case VXC_SCOPE_CLUSTER:
-        if (!cli->command->uses_namespace) {
-            ignore_namespace_option(cli);
-        }
-        return 0;
+        return cli->command->uses_namespace ? 0 : leave_namespace(cli);
     case VXC_SCOPE_DATA:
         return vxc_namespace_must_not_create(cli) && !vxc_cli_has(cli, VXC_OPTION_SNAPSHOT)
                    ? vxc_namespace_check_exists(cli, namespace_missing)

@@ -34,6 +34,10 @@ const char *vxc_namespace_filter(const struct vxc_cli *cli);
  * Returns 0, or an exit status after a message. */
 [[nodiscard]] int vxc_namespace_set_from_argument(struct vxc_cli *cli);
 
+/* Selects no namespace. Fails if -n is on the command line; `why` says why it would have no
+ * effect. Returns 0 or an exit status. */
+[[nodiscard]] int vxc_namespace_reject_option(struct vxc_cli *cli, const char *why);
+
 /* Fails if the operation or --replace would empty an object of a namespace that the command line
  * does not name, while an application's variable selects one. Returns 0 or an exit status. */
 [[nodiscard]] int vxc_namespace_check_removal(const struct vxc_cli *cli, int operation);

@@ -93,10 +93,6 @@ static int run_namespace_remove(struct vxc_cli *cli)
     struct vxc_reply reply;
     int rv;
 
-    if (vxc_cli_explicit_option(cli, VXC_OPTION_NAMESPACE) != NULL) {
-        vxc_cli_print_message(cli,
-                              "--namespace is ignored: the argument names the namespace to remove");
-    }
     request.name = vxc_text(cli->argv[0]);
     if (request.name.size == 0) {
         return vxc_cli_fail(cli, VXC_EXIT_USAGE,

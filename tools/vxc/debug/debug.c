@@ -283,6 +283,7 @@ const struct vxc_cli_command vxc_debug_commands[] = {
                                            "unresponsive; default: that of the local node"}),
      .args_max = 1,
      .options = VXC_OPTION_BIT(DATA),
+     .connects_with_data = true,
      .run = run},
     {0},
 };

@@ -270,6 +270,7 @@ const struct vxc_cli_command vxc_doctor_commands[] = {
          VXC_OPTION_HELP({VXC_OPTION_DATA, "data directory to check, or any directory on a "
                                            "candidate disk; default: that of the local node"}),
      .options = VXC_OPTION_BIT(DATA),
+     .connects_with_data = true,
      .run = run},
     {0},
 };

@@ -4,6 +4,7 @@
 #include "base/text/json_view.h"
 
 #include "tools/vxc/cli.h"
+#include "tools/vxc/data/namespace.h"
 #include "tools/vxc/text/terminal.h"
 #include "tools/vxc/typed/show.h"
 
@@ -107,9 +108,7 @@ static int run_dump(struct vxc_cli *cli)
 
     cli->value[VXC_OPTION_NAMESPACE] = NULL; /* connecting to the namespace would create it */
     if (filter.name != NULL && vxc_cli_has(cli, VXC_OPTION_LOG)) {
-        vxc_cli_print_message(cli,
-                              "--namespace is ignored: dump --log is not limited to a namespace");
-        filter.name = NULL;
+        return vxc_namespace_reject_option(cli, "the log is not limited to a namespace");
     }
     if (filter.name == NULL || strcmp(filter.name, "*") == 0) {
         return dump(cli, &(struct vxc_dump_filter){0});

@@ -12,17 +12,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-/* The argument NAME, not -n, selects the namespace or user that is limited. Connecting to the
- * namespace of -n could create it. */
-static void ignore_namespace_option(struct vxc_cli *cli)
-{
-    if (vxc_cli_explicit_option(cli, VXC_OPTION_NAMESPACE) != NULL) {
-        vxc_cli_print_message(cli,
-                              "--namespace is ignored: the limit applies to the argument NAME");
-    }
-    cli->value[VXC_OPTION_NAMESPACE] = NULL;
-}
-
 [[nodiscard]] static int parse_resource_and_name(struct vxc_cli *cli, struct vxc_request *request)
 {
     enum vxc_resource resource = VXC_RESOURCE_NAMESPACE_BYTES;
@@ -39,8 +28,7 @@ static void ignore_namespace_option(struct vxc_cli *cli)
     *request = vxc_request(VXC_CALL_LIMIT_SET);
     request->id = resource;
     request->name = vxc_text(cli->argv[1]);
-    ignore_namespace_option(cli);
-    return 0;
+    return vxc_namespace_reject_option(cli, "the limit applies to the argument NAME");
 }
 
 [[nodiscard]] static int read_limit(const struct vxc_cli *cli, struct vxc_request *request)

@@ -98,8 +98,8 @@ static const char *grants_text(const struct vxc_buffer *grants, struct vxc_buffe
 
 /* ---- options ---- */
 
-/* Warns about grants that are valid but probably not what the user meant. */
-static void warn_of_likely_mistake(const char *grant)
+/* A grant that is valid but probably not what the user meant needs --yes. */
+[[nodiscard]] static int check_likely_mistake(const struct vxc_cli *cli, const char *grant)
 {
     const size_t size = strlen(grant);
     const char *why = NULL;
@@ -111,9 +111,12 @@ static void warn_of_likely_mistake(const char *grant)
     } else if (size > 0 && (unsigned char)grant[size - 1] <= ' ') {
         why = "trailing white space is part of the name";
     }
-    if (why != NULL) {
-        vxc_cli_warn("a grant may not permit what you expect: %s", why);
-    }
+    return why == NULL || vxc_cli_has(cli, VXC_OPTION_YES)
+               ? 0
+               : vxc_cli_fail(cli, VXC_EXIT_UNSAFE,
+                              "a grant may not permit what you expect: %s\n  to grant exactly this "
+                              "name, add --yes",
+                              why);
 }
 
 [[nodiscard]] static int read_grant(struct user_change *c, const struct vxc_given_option *option,
@@ -132,10 +135,10 @@ static void warn_of_likely_mistake(const char *grant)
         rv =
             vxc_cli_fail(c->cli, VXC_EXIT_USAGE, "\"%s\" is both added and removed", option->value);
     } else {
-        if (option->id != VXC_OPTION_REMOVE_GRANT) {
-            warn_of_likely_mistake(option->value);
-        }
         rv = fail_on_error(c, rv != 0 ? rv : put_if_absent(to, vxc_buffer_slice(&item)));
+        if (rv == 0 && option->id != VXC_OPTION_REMOVE_GRANT) {
+            rv = check_likely_mistake(c->cli, option->value);
+        }
     }
     vxc_buffer_free(&item);
     return rv;
