@@ -152,12 +152,8 @@ eventually 'the members have claims' has_pods sized member 3
 quiet kubectl delete statefulset sized-vertx-cluster --cascade=orphan
 quiet deploy sized
 equal 'an upgrade keeps the quota' "$advised" "$(sizes)"
-equal 'and the thinning' 2 "$(keep_min)"
-quiet kubectl annotate service sized-vertx-cluster vertx-cluster/default-keep-min- # as in release 0.4.0
-check 'an upgrade of a release without it advises it' grep 'Set backup.keepMin' <(deploy sized 2>&1)
-equal 'and deletes no further backups' '' "$(keep_min)"
 quiet deploy sized --set config.state-quota=3G,backup.keepMin=3
-equal 'until it is set' 3 "$(keep_min)"
+equal 'the thinning can be set' 3 "$(keep_min)"
 equal 'a configured quota replaces it' '1Gi 3G 20Gi' "$(sizes)"
 quiet kubectl annotate service sized-vertx-cluster vertx-cluster/default-quota- # as in release 0.3.0
 check 'an upgrade of a release without the default quota advises one' \
@@ -170,8 +166,8 @@ equal 'without an API server, the defaults have the quota' 1 "$(render a | grep 
 for setting in storage.size=100Gi resources.limits.memory=8Gi; do
     equal "and $setting has none" 0 "$(render a --set $setting | grep -c -e --state-quota)"
 done
-equal 'backup.keepMin=0 omits --backup-keep-min' 0 \
-    "$(render a --set backup.keepMin=0 | grep -c -e --backup-keep-min)"
+equal 'backup.keepMin=0 disables the thinning' 1 \
+    "$(render a --set backup.keepMin=0 | grep -c -e --backup-keep-min=0)"
 
 # ---- as a dependency ----
 

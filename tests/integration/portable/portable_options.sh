@@ -10,7 +10,7 @@ data=$work/data
 for option in --initial-cluster=1=127.0.0.1:7411,2=127.0.0.1:7412 --join=127.0.0.1:7411 --discover=localhost --expect=3 \
     "--secret-file=$work/secret" "--tls=$work/tls" --admin-name=root --require-auth --host=0.0.0.0 \
     --advertise=192.0.2.1 --admin=127.0.0.1:7480 "--backup=$work/backups" \
-    --backup-every=5m --backup-keep=3 --backup-keep-daily=2 --backup-keep-weekly=2 --backup-keep-min=2 \
+    --backup-every=5m --backup-keep=3 --backup-keep-daily=2 --backup-keep-weekly=2 --backup-keep-min=3 \
     --clean-cache-mib=257 --connections-max=5001; do
     portable refuses "${option%%=*} is refused" 2 "${option%%=*} .*$remedy" vxcd --data "$data" "$option"
 done

@@ -60,8 +60,7 @@ backup:
   keepDaily: 7
   keepWeekly: 4
   # When the volume is full, the oldest backups are deleted, down to this number; 0 lets new backups fail instead.
-  # Default: 2 for a new release, and 0 for one that an older chart installed.
-  # keepMin: 2
+  keepMin: 2
   # Each member gets a backup volume of this size and class, unless they share an existing ReadWriteMany claim.
   # Allow four times the state quota, for keepMin backups and a new one.
   size: 20Gi

@@ -70,25 +70,6 @@ backups-{{ int .Values.storage.generation }}
 {{- end -}}
 
 {{/*
-The default of backup.keepMin, or nothing. An upgrade must not start to delete backups, so existing volumes get it only
-if the Service records that they already have it.
-*/}}
-{{- define "vxc.defaultKeepMin" -}}
-{{- $service := lookup "v1" "Service" .Release.Namespace (include "vxc.name" .) -}}
-{{- if or (dig "metadata" "annotations" "vertx-cluster/default-keep-min" "" $service)
-    (not (include "vxc.hasVolumes" .)) }}2{{ end -}}
-{{- end -}}
-
-{{/* The value of --backup-keep-min, or nothing. */}}
-{{- define "vxc.keepMin" -}}
-{{- if not (kindIs "invalid" .Values.backup.keepMin) -}}
-  {{- int .Values.backup.keepMin | default "" -}}
-{{- else -}}
-  {{- include "vxc.defaultKeepMin" . -}}
-{{- end -}}
-{{- end -}}
-
-{{/*
 The state quota that docs/operators/tuning.md gives for the default memory and volume, or nothing. An upgrade must not
 lower the quota, because the data may already exceed it. So there is none for other sizes, which is all that Argo CD
 can see, or for existing volumes, unless the Service records that they already have it.

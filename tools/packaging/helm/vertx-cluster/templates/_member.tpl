@@ -45,8 +45,8 @@ containers:
   - --backup-keep={{ int $backup.keep }}
   - --backup-keep-daily={{ int $backup.keepDaily }}
   - --backup-keep-weekly={{ int $backup.keepWeekly }}
-  {{- with include "vxc.keepMin" . }}
-  - --backup-keep-min={{ . }}
+  {{- if not (kindIs "invalid" $backup.keepMin) }}
+  - --backup-keep-min={{ int $backup.keepMin }}
   {{- end }}
   {{- end }}
   {{- with $quota }}

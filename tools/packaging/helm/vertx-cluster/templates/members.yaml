@@ -7,7 +7,6 @@ metadata:
   {{- include "vxc.metadata" (list . "") | nindent 2 }}
   annotations:
     vertx-cluster/default-quota: {{ quote $quota }}
-    vertx-cluster/default-keep-min: {{ include "vxc.defaultKeepMin" . | quote }}
     {{- if include "vxc.provisioning" . }}
     # Argo CD does not compare hooks, so it would not notice a change that affects only the Secrets.
     vertx-cluster/secrets-job: {{ include "vxc.secretsJobName" . }}
