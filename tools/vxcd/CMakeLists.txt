@@ -1,6 +1,6 @@
 vxc_layer(admin
     SOURCES admin/access.c admin/admin.c admin/connection.c admin/credentials.c admin/eviction_list.c admin/https.c
-        admin/listen.c admin/request.c admin/server.c
+        admin/listen.c admin/probe_query.c admin/request.c admin/server.c
         admin/web_ui/web_ui.c
     LINK vxc_node PkgConfig::EVENT PkgConfig::JANSSON)
 vxc_program(vxcd SOURCES main.c notify.c owner_lock.c reload.c signals.c process_setup.c

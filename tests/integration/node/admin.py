@@ -122,9 +122,13 @@ parts = answer.split(b"\r\n\r\n")
 check("HEAD gets the length but no body, and empty lines between requests are ignored",
       [status(part) for part in parts] == [200, 200, 0] and b"Content-Length: 6" in parts[0], answer)
 
-for query, shown in (("verbose", True), ("VERBOSE=0", True), ("&=&%76erbose&", True), ("verbose&exclude", True),
-                     ("verbose&exclude=disk+room", True), ("verbose&exclude=disk%5froom", False),
-                     ("verbose%00", False), ("verbose+", False), ("x=verbose", False)):
+for target in ("/readyz?insync", "/readyz?in_sync=false", "/readyz?verbose&exclude", "/readyz?exclude=disk+room",
+               "/readyz?verbose%00", "/readyz?verbose+", "/readyz?x=verbose", "/livez?verbose", "/startupz?in_sync",
+               "/primaryz?exclude=primary"):
+    answer = get(target)
+    check(f"{target} is rejected", status(answer) == 400, answer)
+for query, shown in (("verbose", True), ("VERBOSE=1", True), ("&=&%76erbose&", True),
+                     ("verbose&exclude=disk%5froom", False), ("", False)):
     answer = get("/readyz?" + query)
     check(f"?{query} {'shows' if shown else 'hides'} a check",
           status(answer) == 200 and (b"disk_room" in answer) == shown, answer)

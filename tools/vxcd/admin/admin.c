@@ -7,6 +7,7 @@
 #include "base/text/json_view.h"
 #include "https.h"
 #include "listen.h"
+#include "probe_query.h"
 #include "node/local/http_visitor.h"
 #include "node/monitor/checks.h"
 #include "node/monitor/monitor.h"
@@ -356,6 +357,11 @@ static void on_request(void *data, const struct request *request)
         route++;
     }
     status = check_access(a, request, route);
+    if (status == 0 && route->need == ACCESS_OPEN && probe_query_check(request, &a->why) != 0) {
+        append_text(a, a->why.text);
+        append_text(a, "\n");
+        status = STATUS_BAD_REQUEST;
+    }
     if (status == 0) {
         a->content_type = route->type;
         status = route->write(a, request);

@@ -126,6 +126,21 @@ struct vxc_slice request_argument(const struct request *r, const char *key)
     return vxc_slice(NULL, 0);
 }
 
+bool request_parameter(const struct request *r, size_t index, struct vxc_slice *key,
+                       struct vxc_slice *value)
+{
+    size_t count;
+    const struct url_component *parts = url_components_of(r, &count);
+    const size_t at = 1 + 2 * index;
+
+    if (at >= count) {
+        return false;
+    }
+    *key = vxc_slice(parts[at].text, parts[at].size);
+    *value = vxc_slice(parts[at + 1].text, parts[at + 1].size);
+    return true;
+}
+
 /* ---- life cycle ---- */
 
 static const struct request_refusal *validate_request(const struct request *r)

@@ -44,6 +44,9 @@ bool request_has_flag(const struct request *request, const char *key);
 bool request_has_argument(const struct request *request, const char *key, const char *value);
 /* The first value of this key, decoded and borrowed; data is NULL if there is none. */
 struct vxc_slice request_argument(const struct request *request, const char *key);
+/* The query's parameter at `index`, decoded and borrowed. Returns false after the last one. */
+bool request_parameter(const struct request *request, size_t index, struct vxc_slice *key,
+                       struct vxc_slice *value);
 
 void reply_add_header(const struct request *request, const char *name, const char *value);
 /* Copies the body. Afterward only request_deinit() may be called. */
