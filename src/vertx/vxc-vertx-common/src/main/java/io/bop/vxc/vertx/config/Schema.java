@@ -105,7 +105,6 @@ final class Schema {
             .key("joinTimeoutMs", whole(1, TIMEOUT_MS_MAX))
             .key("onExpired", new Rule(value -> expect("rejoin".equals(value) || "close".equals(value),
                     "expected \"rejoin\" or \"close\"", value)))
-            .key("closeWatchesOnUndeploy", BOOLEAN)
             .key("ephemeral", new Rule(EphemeralNames::parse))
             .key("clusterHost", TEXT_OR_NULL)
             .key("clusterPublicHost", TEXT_OR_NULL)

@@ -87,8 +87,6 @@ import javax.net.ssl.SSLContext;
  *     embedded server; with one, the default is 50000</td></tr>
  * <tr><td>{@code onExpired}</td><td>rejoin</td><td>what to do after the session expires: {@code rejoin}, or
  *     {@code close} Vert.x</td></tr>
- * <tr><td>{@code closeWatchesOnUndeploy}</td><td>false</td><td>close a watch of {@code SharedMap.watch} with any
- *     verticle that opened it; by default, only with a singleton verticle</td></tr>
  * <tr><td>{@code ephemeral}</td><td>[]</td><td>the maps, sets, multimaps and counters that are cleared when a newly
  *     started node joins an empty cluster: names, prefixes followed by {@code *}, or {@code *} for all</td></tr>
  * <tr><td>{@code clusterHost}</td><td>null</td><td>the host on which the event bus listens; by default, the local
@@ -332,11 +330,6 @@ public final class VxcConfig {
 
     public OnExpired onExpired() {
         return json.getString("onExpired").equals("close") ? OnExpired.CLOSE : OnExpired.REJOIN;
-    }
-
-    /** Whether a watch of {@code SharedMap.watch} is closed with its verticle even if that is not a singleton. */
-    public boolean closeWatchesOnUndeploy() {
-        return json.getBoolean("closeWatchesOnUndeploy");
     }
 
     /** Returns the names of the ephemeral objects; one that ends in {@code *} is a prefix. */

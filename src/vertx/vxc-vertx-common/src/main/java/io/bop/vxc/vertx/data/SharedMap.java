@@ -296,9 +296,9 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
      * Watches the map. After the future completes, the handler receives every change by any client, once and in order,
      * on the caller's context. A change by this node is delivered before its own future completes.
      *
-     * @return the watch. It outlives the calling verticle, unless that is part of a singleton or
-     *     {@code closeWatchesOnUndeploy} is set. If the manager restarts an HA verticle, the same watch of the new copy
-     *     replaces it.
+     * @return the watch. Unless the calling verticle is part of a singleton, it outlives that verticle until the same
+     *     watch of a redeployed or restarted copy replaces it. To end a watch with its verticle, use
+     *     {@link #watchEntries(boolean, Handler)}.
      */
     public Future<MapWatch> watch(Handler<MapChange<K, V>> handler) {
         return open(() -> WatchTarget.map(name), MapChange::new, handler, true);

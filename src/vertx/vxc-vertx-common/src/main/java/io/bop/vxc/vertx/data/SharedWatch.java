@@ -10,7 +10,6 @@ import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.VertxException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.LinkedList;
 import java.util.List;
 import java.util.Queue;
@@ -26,8 +25,8 @@ import java.util.function.Supplier;
  * session expires, the watch is renewed in the next session. A handler of changes then receives one of the type {@code
  * MISSED}, as it does if the cluster rejects the renewal; see {@link #exceptionHandler(Handler)}. Thread-safe.
  *
- * <p>A watch of {@link SharedMap#watch(Handler)} can outlive its verticle. That of a worker or virtual-thread verticle
- * then continues on a new context with the same threading model.
+ * <p>A watch of {@link SharedMap#watch(Handler)} outlives its verticle until a redeployed copy replaces it. That of a
+ * worker or virtual-thread verticle continues on a new context with the same threading model.
  */
 public class SharedWatch {
     /**
@@ -101,32 +100,36 @@ public class SharedWatch {
 
     private CompletionStage<Void> start(WatchTarget target, Class<?> outliving) {
         Context caller = context;
-        boolean outlives = outliving != null && caller.deploymentID() != null
-                && !node.config().closeWatchesOnUndeploy();
-        Object key = Arrays.asList(target, outliving);
-        boolean inherited = outlives && takeOver((SharedWatch) node.inherit(caller, key));
-        if (!inherited) {
-            feed = new WatchFeed(node, target, this);
-        }
-        cancelOnClose(node.runOnReload(this::release));
-        if (outlives) {
+        CompletableFuture<Boolean> inherited = new CompletableFuture<>();
+        Consumer<Object> open = former -> inherited.complete(openFeed(target, (SharedWatch) former));
+        if (outliving != null && caller.deploymentID() != null) {
+            cancelOnClose(node.bequeath(caller, target, outliving, this, open, this::release));
             onUndeploy(caller, () -> outlive(caller));
-            cancelOnClose(node.bequeath(caller, key, this, () -> closeIfInSingleton(caller)));
         } else {
+            open.accept(null);
             onUndeploy(caller, this::release);
         }
-        return inherited ? CompletableFuture.completedFuture(null) : feed.subscribe();
+        cancelOnClose(node.runOnReload(this::release));
+        return inherited.join() ? CompletableFuture.completedFuture(null) : feed.subscribe();
     }
 
-    /** Continues the watch of a stopped HA verticle, so that exactly one of the two handlers receives each change. */
-    private boolean takeOver(SharedWatch former) {
-        if (former == null) {
-            return false;
+    /**
+     * Continues the watch of an undeployed copy of the verticle, so that exactly one of the two handlers receives each
+     * change. Returns false if the feed is a new one instead.
+     *
+     * @param former may be {@code null}
+     */
+    private boolean openFeed(WatchTarget target, SharedWatch former) {
+        if (former != null) {
+            feed = former.feed;
+            boolean redirected = feed.redirect(this);
+            former.release();
+            if (redirected) {
+                return true;
+            }
         }
-        feed = former.feed;
-        boolean redirected = feed.redirect(this);
-        former.release();
-        return redirected;
+        feed = new WatchFeed(node, target, this);
+        return false;
     }
 
     /** The undeployment does not wait for the cluster. If it has already happened, the action runs immediately. */
@@ -147,18 +150,10 @@ public class SharedWatch {
         cancel.run();
     }
 
-    /** A verticle that has failed to start can turn out to be part of one only after its undeployment. */
-    private boolean closeIfInSingleton(Context undeployed) {
-        boolean inSingleton = node.isInSingleton(undeployed);
-        if (inSingleton) {
-            release();
-        }
-        return inSingleton;
-    }
-
     /** After an undeployment, Vert.x closes a named worker pool and no longer resumes virtual threads. */
     private void outlive(Context undeployed) {
-        if (closeIfInSingleton(undeployed)) {
+        if (node.isInSingleton(undeployed)) {
+            release();
             return;
         }
         Context detached = node.detach(undeployed);

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /**
  * A verticle instance, with what it has opened; see {@link Owners}. Its ancestors are found when they are first needed,
@@ -188,40 +189,44 @@ public final class Owner {
         return canceled.contains(call);
     }
 
-    // ---- what outlives an HA verticle ----
+    // ---- what outlives a verticle ----
 
     /**
-     * Once the manager has stopped this verticle, runs the task and offers the thing to the copy that replaces it.
+     * Lets a thing outlive this verticle, until a later copy replaces it; see {@link Bequests}.
      *
-     * @return cancels the call, or withdraws the offer
+     * @param handler the class of the application's code that the thing runs
+     * @param open is called first, with the thing of an undeployed copy that this one replaces, or with {@code null}
+     * @param close is called if a running copy has replaced the thing, or if this verticle turns out to have been
+     *     part of a singleton
+     * @return withdraws the thing
      */
-    public Runnable bequeath(Object key, Object thing, Runnable stopped) {
-        CompletableFuture<Void> withdrawn = new CompletableFuture<>();
-        Bequests.Bequest bequest = deployment == null ? null : new Bequests.Bequest(key, thing, deployment);
-        withdrawn.thenRun(onRelease(() -> {
-            stopped.run();
-            if (bequest != null) {
-                owners.bequests.add(bequest);
-                withdrawn.thenRun(() -> owners.bequests.remove(bequest));
-            }
-        }));
-        return () -> withdrawn.complete(null);
-    }
-
-    /** Takes what a stopped copy of this verticle has left under an equal key, or returns {@code null}. */
-    public Object inherit(Object key) {
-        return deployment == null || !owners.bequests.contains(key) || !isPartOfHa() ? null
-                : owners.bequests.take(new Bequests.Bequest(key, null, deployment));
-    }
-
-    private boolean isPartOfHa() {
-        List<String> ids;
-        boolean started;
-        synchronized (this) {
-            started = climb();
-            ids = new ArrayList<>(lineage);
+    public Runnable bequeath(Object key, Class<?> handler, Object thing, Consumer<Object> open, Runnable close) {
+        if (deployment == null || singletonSession() != null) {
+            open.accept(null);
+            return () -> { };
         }
-        return deployment.options().isHa() || !started && owners.haIsStarting.getAsBoolean() || owners.deployments.all()
-                .stream().anyMatch(each -> ids.contains(each.id()) && each.options().isHa());
+        Bequests.Bequest bequest = new Bequests.Bequest(key, handler, thing, deployment);
+        open.accept(owners.bequests.add(bequest));
+        Runnable cancelOffer = owners.deployments.onUndeploy(context, () -> {
+            if (!owners.bequests.offer(bequest, isStoppedByManager())) {
+                close.run();
+            }
+            return CompletableFuture.completedFuture(null);
+        });
+        // A verticle that has failed to start can turn out to be part of a singleton only after its undeployment.
+        Runnable cancelClose = onRelease(() -> {
+            if (singletonSession() != null) {
+                close.run();
+            }
+        });
+        return () -> {
+            cancelOffer.run();
+            cancelClose.run();
+            owners.bequests.remove(bequest);
+        };
+    }
+
+    private synchronized boolean isStoppedByManager() {
+        return stop != null;
     }
 }

@@ -40,6 +40,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -462,22 +463,13 @@ public final class ClusterNode {
     }
 
     /**
-     * Once the manager has stopped the verticle of the context, runs the task and offers the thing to its next copy.
-     *
-     * @return cancels the call, or withdraws the offer
-     * @hidden
-     */
-    public Runnable bequeath(Context context, Object key, Object thing, Runnable stopped) {
-        return owners.of(context).bequeath(key, thing, stopped);
-    }
-
-    /**
-     * Takes what a stopped copy of the context's verticle has offered under an equal key, or returns {@code null}.
+     * Lets a thing outlive the verticle of the context; see {@link Owner#bequeath}.
      *
      * @hidden
      */
-    public Object inherit(Context context, Object key) {
-        return owners.of(context).inherit(key);
+    public Runnable bequeath(Context context, Object key, Class<?> handler, Object thing, Consumer<Object> open,
+            Runnable close) {
+        return owners.of(context).bequeath(key, handler, thing, open, close);
     }
 
     /**

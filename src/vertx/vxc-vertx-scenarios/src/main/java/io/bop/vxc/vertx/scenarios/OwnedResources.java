@@ -211,7 +211,8 @@ public abstract class OwnedResources extends Scenario {
                 .compose(id -> Future.fromCompletionStage(gate, Vertx.currentContext()))
                 .compose(none -> open.apply(self)));
         Scripted.STARTS.put("grandchild", open);
-        Scripted.STARTS.put("unrelated", open);
+        Scripted.STARTS.put("unrelated", self -> self.lock("unrelated") // with its own handler, or it would be a copy
+                .compose(lock -> map.watch(change -> { })).map(watches::add));
         Candidate candidate = of(singleton("root"));
         Scripted.awaitNext("grandchild", null);
         of(candidate.close());

@@ -21,6 +21,9 @@ import io.vertx.core.ThreadingModel;
 import io.vertx.core.Verticle;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
+import io.vertx.core.json.JsonObject;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -29,7 +32,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** Which watches outlive their verticle by default. */
+/** Which watches outlive their verticle, and for how long. */
 public abstract class WatchLifetime extends Scenario {
     private static final int WRITES = 100;
 
@@ -119,6 +122,88 @@ public abstract class WatchLifetime extends Scenario {
         of(deploy(this::watch));
         of(node.vertx.close());
         assertClosed(true, true);
+    }
+
+    private void assertHandledOnce(int value) {
+        changes.clear();
+        of(map.put("k", value));
+        of(map.put("k", -1));
+        Wait.until("both changes are delivered", () -> changes.contains("-1 EVENT_LOOP"));
+        assertEquals(Arrays.asList(value + " EVENT_LOOP", "-1 EVENT_LOOP"), changes);
+    }
+
+    private String deployVersion(int version) {
+        return of(node.vertx.deployVerticle(() -> verticle(this::watch),
+                new DeploymentOptions().setConfig(new JsonObject().put("version", version))));
+    }
+
+    @Test
+    void aRedeployedCopyTakesItOver() {
+        start(new VertxOptions());
+        of(node.vertx.undeploy(deployVersion(1)));
+        failure(deploy(() -> watch().compose(done -> Future.failedFuture("broken"))), 0, "broken");
+        deployVersion(2);
+        assertClosed(true, true, false);
+        assertHandledOnce(1);
+    }
+
+    @Test
+    void aCopyThatWasDeployedBeforeTheUndeploymentReplacesIt() {
+        start(new VertxOptions());
+        String first = deployVersion(1);
+        String second = deployVersion(2);
+        assertClosed(false, false);
+        of(node.vertx.undeploy(first));
+        assertClosed(true, false);
+        of(node.vertx.undeploy(second));
+        assertClosed(true, false);
+        assertHandledOnce(1);
+    }
+
+    /** The class that {@link #aCopyInANewClassLoaderTakesItOver} loads repeatedly. */
+    public static final class Reloaded extends AbstractVerticle {
+        private final List<SharedWatch> watches;
+
+        public Reloaded(List<SharedWatch> watches) {
+            this.watches = watches;
+        }
+
+        @Override
+        public void start(Promise<Void> started) {
+            vertx.sharedData().getAsyncMap("m").compose(map -> SharedMap.of(map).watch(change -> { }))
+                    .map(watches::add).onSuccess(done -> started.complete()).onFailure(started::fail);
+        }
+    }
+
+    @Test
+    void aCopyInANewClassLoaderTakesItOver() throws Exception {
+        start(new VertxOptions());
+        for (int i = 0; i < 2; i++) {
+            URL[] path = {Reloaded.class.getProtectionDomain().getCodeSource().getLocation()};
+            ClassLoader others = new ClassLoader(getClass().getClassLoader()) {
+                @Override
+                protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
+                    return name.equals(Reloaded.class.getName()) ? findClass(name) : super.loadClass(name, resolve);
+                }
+            };
+            Class<?> type = closing(new URLClassLoader(path, others)).loadClass(Reloaded.class.getName());
+            Verticle copy = (Verticle) type.getConstructor(List.class).newInstance(watches);
+            of(node.vertx.undeploy(of(node.vertx.deployVerticle(() -> copy, new DeploymentOptions()))));
+        }
+        assertClosed(true, false);
+    }
+
+    @Test
+    void anotherVerticleDoesNotTakeItOver() {
+        start(new VertxOptions());
+        of(node.vertx.undeploy(deployVersion(1)));
+        of(node.vertx.deployVerticle(() -> new AbstractVerticle() {
+            @Override
+            public void start(Promise<Void> started) {
+                watch().onSuccess(done -> started.complete()).onFailure(started::fail);
+            }
+        }, new DeploymentOptions()));
+        assertClosed(false, false);
     }
 
     @Test

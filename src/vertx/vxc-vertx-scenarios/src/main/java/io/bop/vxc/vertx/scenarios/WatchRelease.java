@@ -25,7 +25,7 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** With closeWatchesOnUndeploy, an undeployment removes all watches from the server, whatever they are doing. */
+/** An undeployment removes the watches of its verticle from the server, whatever they are doing. */
 public abstract class WatchRelease extends Scenario {
     private static final int WATCHES = 5;
 
@@ -46,7 +46,7 @@ public abstract class WatchRelease extends Scenario {
 
     private JsonObject through(String endpoint) {
         return config(endpoint).put("onlyGivenEndpoints", true).put("sessionTimeoutMs", Wait.NEVER_MS)
-                .put("closeGraceMs", 0).put("closeWatchesOnUndeploy", true);
+                .put("closeGraceMs", 0);
     }
 
     private void start(JsonObject config) {
@@ -56,8 +56,9 @@ public abstract class WatchRelease extends Scenario {
     }
 
     private Future<?> watchAll() {
-        return Future.join(map.watch(changes::add), map.watch("k", changes::add), map.watchEntries(true, changes::add),
-                node.manager.getSet("s").watch(changes::add), node.manager.getMultimap("m").watch(changes::add));
+        return Future.join(map.watchEntries(false, changes::add), map.watchEntries("k", false, changes::add),
+                map.watchEntries(true, changes::add), node.manager.getSet("s").watch(changes::add),
+                node.manager.getMultimap("m").watch(changes::add));
     }
 
     private Future<String> deploy(ThreadingModel model, Supplier<Future<?>> start) {
@@ -152,7 +153,7 @@ public abstract class WatchRelease extends Scenario {
         CompletableFuture<Void> renewing = new CompletableFuture<>();
         CompletableFuture<Void> undeployed = new CompletableFuture<>();
         relay.refusal = request -> {
-            if (request.kind == Kind.WATCH_ADD && request.number("kind") == 1) { // of a map
+            if (request.kind == Kind.WATCH_CHANGES) {
                 renewing.complete(null);
                 undeployed.join();
             }
