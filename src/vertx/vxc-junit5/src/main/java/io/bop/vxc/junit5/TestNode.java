@@ -178,11 +178,13 @@ public final class TestNode {
         return manager.connectionState().isConnected() && manager.getNodes().equals(members) && members.contains(id());
     }
 
-    /** Begins to close Vert.x. A node that cannot reach the server does not try to leave. Idempotent. */
+    /** Begins to close Vert.x, without a drain. A node that cannot reach the server does not try to leave. Idempotent. */
     CompletionStage<Void> close() {
         if (closed == null) {
             if (!started.isDone() || manager.isActive() && (cutOff || server.isStopped())) {
                 abandon();
+            } else if (manager.isActive()) {
+                manager.node().skipDrain();
             }
             // Vert.x closes itself if its start fails.
             closed = started.handle((vertx, failure) -> vertx).thenCompose(vertx -> vertx == null

@@ -80,8 +80,8 @@ import javax.net.ssl.SSLContext;
  *     because it was killed; 0 means the session timeout</td></tr>
  * <tr><td>{@code closeGraceForLocks}</td><td>false</td><td>apply the grace period, of at least 3 s, also while this
  *     node holds a lock or leadership; by default, it then keeps the whole session timeout</td></tr>
- * <tr><td>{@code drainMs}</td><td>0</td><td>how long this node's consumers keep running when Vert.x closes, after other
- *     nodes have been told to stop sending to them; 0 disables draining</td></tr>
+ * <tr><td>{@code drainMs}</td><td>5000</td><td>the longest time that this node's consumers keep running when Vert.x
+ *     closes, after other nodes have been told to stop sending to them; 0 disables draining</td></tr>
  * <tr><td>{@code timeoutMs}</td><td>5000</td><td>the timeout of a call</td></tr>
  * <tr><td>{@code joinTimeoutMs}</td><td>20000</td><td>the timeout for joining the cluster, including the start of an
  *     embedded server; with one, the default is 50000</td></tr>
@@ -314,7 +314,7 @@ public final class VxcConfig {
         return json.getBoolean("closeGraceForLocks");
     }
 
-    /** Returns how long the event bus is drained before Vert.x undeploys its verticles; 0 means not at all. */
+    /** Returns the limit for draining the event bus before Vert.x undeploys its verticles; 0 disables draining. */
     public long drainMs() {
         return json.getLong("drainMs");
     }

@@ -1,6 +1,8 @@
 package io.bop.vxc.vertx.node;
 
 import io.bop.vxc.VxcClient;
+import java.util.Collections;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -9,9 +11,9 @@ import java.util.function.Supplier;
  * Closes a node in these steps:
  *
  * <ol>
- *   <li>Withdraw its candidates that do not lead and, with {@code drainMs}, its registrations.
- *   <li>With {@code drainMs}, finish the accepted requests.
- *   <li>Stop the singletons. Vert.x then stops the other verticles.
+ *   <li>Withdraw its candidates that do not lead and, unless it is alone, its registrations.
+ *   <li>Stop the singletons when the accepted requests are answered.
+ *   <li>Wait until its consumers are {@linkplain Drain quiet}. Vert.x then stops the other verticles.
  *   <li>Release each leadership when its verticle has stopped, and remove the HA entry.
  *   <li>Leave, by closing the session.
  * </ol>
@@ -20,34 +22,37 @@ import java.util.function.Supplier;
  * no request is skipped: a node that left with its HA entry in place would be failed over. Thread-safe.
  */
 final class CloseSequence {
-    /** Milliseconds that Vert.x waits for a silent cluster. Closing in an outage must take less than a second. */
+    /** Milliseconds that Vert.x waits for a silent cluster. Closing without a server must take under a second. */
     private static final long SILENCE_MS = 600;
     /** The same for the last step, if the cluster has been silent since the first. */
     private static final long FURTHER_SILENCE_MS = 100;
     /** Milliseconds of {@code drainMs} that the withdrawal may take on an open connection, which may only be slow. */
     private static final long DELAY_MS_MAX = 2000;
-    /** Milliseconds for the other nodes to learn of a withdrawal, and for their last messages to arrive. */
-    private static final long ARRIVAL_MS = 500;
     /** Milliseconds that an unfinished leave delays the exit of the JVM: enough for a failover or a restart. */
     private static final long EXIT_MS_MAX = 5000;
 
     final CompletableFuture<Void> left = new CompletableFuture<>();
     private final ClusterNode node;
     private final long drainMs;
-    private final AcceptedRequests requests;
+    private final Drain drain;
+    private volatile boolean drainSkipped;
     private volatile boolean silent;
 
     CloseSequence(ClusterNode node) {
         this.node = node;
         drainMs = node.config().drainMs();
-        requests = new AcceptedRequests(drainMs);
+        drain = new Drain(drainMs);
     }
 
     /** The event bus is starting. */
-    void trackRequests() {
+    void trackMessages() {
         if (drainMs > 0) {
-            requests.track(node.vertx().eventBus());
+            drain.track(node.vertx());
         }
+    }
+
+    void skipDrain() {
+        drainSkipped = true;
     }
 
     /** Vert.x begins to close. */
@@ -61,30 +66,34 @@ final class CloseSequence {
      * is not a shared one.
      */
     CompletionStage<Void> drainAndStop() {
-        CompletableFuture<Void> stopped = withdraw().thenCompose(withdrawn -> {
-            CompletableFuture<Void> answered = requests.finish(withdrawn ? ARRIVAL_MS : 0);
-            CompletableFuture<Void> drained = withdrawn ? Threads.delay(drainMs) : answered;
-            // No other node serves a singleton's addresses, so it does not wait for the end of the drain.
-            return CompletableFuture.allOf(drained.thenRun(() -> node.urgentStops().add(left)),
-                    answered.thenCompose(done -> node.elections.stop(node.config().sessionTimeoutMs())));
-        });
+        if (drainMs == 0 || drainSkipped || !node.isActive() || isAlone()) {
+            drain.quiet.complete(null);
+        } else {
+            withdraw().thenAccept(drain::start);
+        }
+        // No other node serves a singleton's addresses, so it does not wait for the end of the drain.
+        CompletableFuture<Void> stopped = CompletableFuture.allOf(
+                drain.quiet.thenRun(() -> node.urgentStops().add(left)),
+                drain.answered.thenCompose(done -> node.elections.stop(node.config().sessionTimeoutMs())));
         return stopped.isDone() ? stopped : stopped.thenRunAsync(() -> { }, task -> Threads.run("close", task));
+    }
+
+    private boolean isAlone() {
+        return node.members.latest().stream().allMatch(node.id()::equals);
     }
 
     /**
      * Vert.x removes a consumer before it reports that to the manager, and discards what other nodes send until they
-     * have learned of it. With {@code drainMs}, they learn first. Returns whether any registration was withdrawn.
+     * have learned of it, so they must learn first. Returns the addresses whose registrations were withdrawn.
      */
-    private CompletableFuture<Boolean> withdraw() {
-        if (drainMs == 0 || !node.isActive()) {
-            return CompletableFuture.completedFuture(false);
-        }
-        return unlessSilent(node.registrations::withdrawOwn, Math.min(drainMs, DELAY_MS_MAX)).handle((any, failure) -> {
-            if (any == null) {
-                node.log().warn("closing without draining the event bus, so messages to this node may be lost: "
-                        + (failure == null ? "the cluster does not respond" : failure.getMessage()));
+    private CompletableFuture<Set<String>> withdraw() {
+        return unlessSilent(node.registrations::withdrawOwn, Math.min(drainMs, DELAY_MS_MAX)).handle((all, failure) -> {
+            if (all != null) {
+                return all;
             }
-            return Boolean.TRUE.equals(any);
+            node.log().warn("closing without draining the event bus, so messages to this node may be lost: "
+                    + (failure == null ? "the cluster does not respond" : failure.getMessage()));
+            return Collections.emptySet();
         });
     }
 

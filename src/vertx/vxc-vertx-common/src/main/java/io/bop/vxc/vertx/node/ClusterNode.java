@@ -192,6 +192,15 @@ public final class ClusterNode {
         return closing.leave(false);
     }
 
+    /**
+     * Makes Vert.x close without draining the event bus. For the end of a test.
+     *
+     * @hidden
+     */
+    public void skipDrain() {
+        closing.skipDrain();
+    }
+
     /** @hidden */
     public boolean isActive() {
         return lifecycle.isActive();
@@ -274,7 +283,7 @@ public final class ClusterNode {
     public CompletionStage<Void> setInfo(NodeInfo info) {
         this.info = info;
         server.warning.eventBusAdvertised(info.host());
-        closing.trackRequests();
+        closing.trackMessages();
         CompletableFuture<Void> result = new CompletableFuture<>();
         publishInfo(System.nanoTime(), result);
         return result;

@@ -25,6 +25,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * The consumers of this node, and the writes that make the server agree with them.
@@ -106,13 +107,14 @@ final class OwnRegistrations {
     }
 
     /**
-     * Permanently removes the current registrations from the server, and returns whether there were any. Their
+     * Permanently removes the current registrations from the server, and returns their addresses. Their
      * consumers still receive the messages of this node. Later registrations are added as usual.
      */
-    CompletionStage<Boolean> withdrawAll() {
+    CompletionStage<Set<String>> withdrawAll() {
         List<Key> all = clusterWide();
         withdrawn.addAll(all);
-        return Stages.forEach(all, IN_FLIGHT_MAX, this::write).thenApply(done -> !all.isEmpty());
+        return Stages.forEach(all, IN_FLIGHT_MAX, this::write)
+                .thenApply(done -> all.stream().map(key -> key.address).collect(Collectors.toSet()));
     }
 
     private List<Key> clusterWide() {

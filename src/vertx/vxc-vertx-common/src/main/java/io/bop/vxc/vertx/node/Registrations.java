@@ -132,7 +132,7 @@ final class Registrations {
     }
 
     /** See {@link OwnRegistrations#withdrawAll}. */
-    CompletionStage<Boolean> withdrawOwn() {
+    CompletionStage<Set<String>> withdrawOwn() {
         return dispatcher.call(own::withdrawAll);
     }
 

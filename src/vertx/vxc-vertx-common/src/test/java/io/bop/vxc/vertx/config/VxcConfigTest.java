@@ -77,8 +77,7 @@ class VxcConfigTest {
         assertEquals(10_000, config.sessionTimeoutMs());
         assertEquals(500, config.closeGraceMs());
         assertFalse(config.closeGraceForLocks());
-        assertFalse(config.closeWatchesOnUndeploy());
-        assertEquals(0, config.drainMs());
+        assertEquals(5000, config.drainMs());
         assertEquals(5000, config.timeoutMs());
         assertEquals(20_000, config.joinTimeoutMs());
         assertEquals(VxcConfig.OnExpired.REJOIN, config.onExpired());
@@ -324,7 +323,7 @@ class VxcConfigTest {
         "quorum                     | valid keys are endpoints, onlyGivenEndpoints, tls, trustStore, "
                 + "trustStorePasswordFile, keyStore, keyStorePasswordFile, tlsName, token, namespace, "
                 + "clientName, sessionTimeoutMs, closeGraceMs, closeGraceForLocks, drainMs, timeoutMs, joinTimeoutMs, "
-                + "onExpired, closeWatchesOnUndeploy, ephemeral, clusterHost, "
+                + "onExpired, ephemeral, clusterHost, "
                 + "clusterPublicHost, serialization, server, nearCache, defaultTtlMs"})
     void unknownKeysComeWithASuggestion(String key, String hint) {
         ConfigException e = refused(new JsonObject().put(key, "x"));

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bop.vxc.VxcClient;
 import io.bop.vxc.VxcError;
+import io.bop.vxc.testing.Proxy;
 import io.bop.vxc.testing.Vxcd;
 import io.bop.vxc.testing.Wait;
 import io.bop.vxc.vertx.node.Candidate;
@@ -14,20 +15,24 @@ import io.vertx.core.AbstractVerticle;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.vertx.core.ThreadingModel;
+import io.vertx.core.Verticle;
 import io.vertx.core.eventbus.Message;
 import io.vertx.core.json.JsonObject;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The setting {@code drainMs}: other nodes stop sending to a closing node while its consumers still run. */
+/** Other nodes stop sending to a closing node while its consumers still run. */
 public abstract class Draining extends Scenario {
     private static final String ADDRESS = "work";
     private static final String UNDRAINED = "closing without draining";
     private static final long DRAIN_MS = 300;
-    private static final long SINGLETON_DRAIN_MS = 12_000;
+    /** Longer than the time without messages that ends a drain. */
+    private static final long BUSY_MS = 800;
 
     private final CompletableFuture<Long> stoppingNs = new CompletableFuture<>();
     private final CompletableFuture<Void> mayStop = new CompletableFuture<>();
@@ -35,17 +40,25 @@ public abstract class Draining extends Scenario {
     private Relay relay;
     private VxcClient operator;
     private Said said;
+    private Node other;
 
     @BeforeEach
     void begin() {
-        said = closing(new Said());
         server = hidden();
         relay = closing(new Relay(server));
         operator = client(server.endpoint());
+        other = join(config(server));
+        said = closing(new Said());
     }
 
     private JsonObject draining(long drainMs) {
         return config("127.0.0.1:" + server.port).put("drainMs", drainMs);
+    }
+
+    private JsonObject byDefault() {
+        JsonObject config = draining(0);
+        config.remove("drainMs");
+        return config;
     }
 
     /** Its verticle has a consumer, which Vert.x keeps until the test lets the verticle stop. */
@@ -83,6 +96,80 @@ public abstract class Draining extends Scenario {
     }
 
     @Test
+    void byDefaultTheLastMessagesOfASenderAreHandled() {
+        Proxy network = closing(new Proxy(server::endpoint));
+        Node sender = join(config(network.endpoint()).put("onlyGivenEndpoints", true).put("closeGraceMs", 0));
+        Node node = join(byDefault());
+        AtomicInteger handled = new AtomicInteger();
+        of(node.vertx.deployVerticle(() -> consuming(node, handled::incrementAndGet), new DeploymentOptions()));
+        sender.vertx.eventBus().send(ADDRESS, "first");
+        Wait.until("the sender knows the consumer", () -> handled.get() == 1);
+
+        network.cutSilently(); // the sender does not learn of the withdrawal
+        AtomicInteger sent = new AtomicInteger(1);
+        long timer = sender.vertx.setPeriodic(5, id -> sender.vertx.eventBus().send(ADDRESS, sent.incrementAndGet()));
+        Future<Void> closed = closeUntilWithdrawn(node);
+        pause(BUSY_MS);
+        sender.vertx.cancelTimer(timer);
+        of(closed);
+        network.heal();
+        assertTrue(sent.get() == handled.get() || said.count(UNDRAINED) > 0, () -> handled + " of " + sent);
+    }
+
+    private static Verticle consuming(Node node, Runnable handler) {
+        return new AbstractVerticle() {
+            @Override
+            public void start(Promise<Void> started) {
+                node.registered(vertx.eventBus().consumer(ADDRESS, message -> handler.run()))
+                        .onSuccess(done -> started.complete()).onFailure(started::fail);
+            }
+        };
+    }
+
+    @Test
+    void aBusyConsumerIsNotQuiet() {
+        Node node = join(draining(Wait.NEVER_MS));
+        CompletableFuture<Void> handling = new CompletableFuture<>();
+        of(node.vertx.deployVerticle(() -> consuming(node, () -> {
+            handling.complete(null);
+            mayStop.join();
+        }), new DeploymentOptions().setThreadingModel(ThreadingModel.WORKER)));
+        of(node.vertx.deployVerticle(() -> new AbstractVerticle() {
+            @Override
+            public void stop() {
+                stoppingNs.complete(System.nanoTime());
+            }
+        }, new DeploymentOptions()));
+        closing(() -> mayStop.complete(null));
+        other.vertx.eventBus().send(ADDRESS, "slow");
+        Wait.of(handling);
+
+        Future<Void> closed = closeUntilWithdrawn(node);
+        pause(BUSY_MS);
+        assertTrue(!stoppingNs.isDone() || said.count(UNDRAINED) > 0, "a verticle that it may depend on has stopped");
+        finish(closed);
+    }
+
+    @Test
+    void theLimitEndsADrainThatIsNeverQuiet() {
+        Node node = serving(draining(DRAIN_MS));
+        node.vertx.setPeriodic(10, timer -> node.vertx.eventBus().send(ADDRESS, "again"));
+        finish(node.vertx.close());
+    }
+
+    @Test
+    void aNodeThatIsAloneDoesNotWait() {
+        other.close();
+        Wait.until("the other node has left", () -> Wait.of(operator.nodes().list()).isEmpty());
+        Node node = join(draining(Wait.NEVER_MS));
+        CompletableFuture<Message<String>> neverAnswered = new CompletableFuture<>();
+        node.<String>consume(ADDRESS, neverAnswered::complete);
+        node.asking(ADDRESS);
+        Wait.of(neverAnswered);
+        node.close();
+    }
+
+    @Test
     void consumersAreWithdrawnAndKeepRunning() {
         Node node = serving(draining(DRAIN_MS));
         long beganNs = System.nanoTime();
@@ -94,8 +181,7 @@ public abstract class Draining extends Scenario {
     }
 
     @Test
-    void byDefaultConsumersAreReachableUntilTheirVerticleHasStopped() {
-        Node other = join(config(server));
+    void withoutADrainConsumersAreReachableUntilTheirVerticleHasStopped() {
         Node node = serving(config(server));
         Future<Void> closed = node.vertx.close();
         Wait.of(stoppingNs);
@@ -117,8 +203,7 @@ public abstract class Draining extends Scenario {
 
     @Test
     void aSingletonAnswersItsRequestsAndHandsOverBeforeTheDrainEnds() {
-        Node node = join(draining(SINGLETON_DRAIN_MS));
-        Node other = join(config(server));
+        Node node = join(draining(Wait.NEVER_MS));
         Solo.Group job = new Solo.Group("job");
         Solo.Group waiting = new Solo.Group("waiting");
         of(job.deploy(node.vertx));
@@ -127,6 +212,8 @@ public abstract class Draining extends Scenario {
         of(waiting.deploy(node.vertx));
         CompletableFuture<Message<String>> accepted = new CompletableFuture<>();
         node.<String>consume(ADDRESS, accepted::complete);
+        node.consume("ticks");
+        long ticks = node.vertx.setPeriodic(10, timer -> node.vertx.eventBus().send("ticks", "keeps it draining"));
         Future<String> answer = other.asking(ADDRESS);
         Wait.of(accepted);
 
@@ -138,6 +225,7 @@ public abstract class Draining extends Scenario {
 
         assertTrue(job.awaitStart(1).isOn(other));
         assertTrue(said.count(UNDRAINED) > 0 || !closed.isComplete() && of(answer).equals("done"));
+        node.vertx.cancelTimer(ticks);
         of(closed);
         assertEquals(1, waiting.started.size(), "a closing node is not elected");
     }
@@ -163,7 +251,7 @@ public abstract class Draining extends Scenario {
         Node node = join(draining(Wait.NEVER_MS));
         CompletableFuture<Message<String>> accepted = new CompletableFuture<>();
         node.<String>consume(ADDRESS, accepted::complete);
-        Future<String> answer = join(config(server)).asking(ADDRESS);
+        Future<String> answer = other.asking(ADDRESS);
         Wait.of(accepted);
         server.kill();
 

@@ -83,7 +83,7 @@ abstract class Scenario {
     /** The timeouts exceed the hang timeout, so a call that completes has not waited for them. */
     static JsonObject config(String endpoints) {
         return new JsonObject().put("endpoints", endpoints).put("timeoutMs", Wait.NEVER_MS)
-                .put("joinTimeoutMs", Wait.NEVER_MS)
+                .put("joinTimeoutMs", Wait.NEVER_MS).put("drainMs", 0)
                 .put("closeGraceMs", SHORT_LEASE_MS); // a stalled client needs time to reconnect
     }
 
