@@ -51,7 +51,6 @@ public abstract class ClusterManagerBase {
     private String id; // guarded by this
     private Vertx owner; // guarded by this; null: no Vert.x has joined by this manager, or it has left
     private volatile ClusterNode node;
-    private volatile AddressCheck addressCheck;
 
     protected ClusterManagerBase(JsonObject config) {
         given = config == null ? null : config.copy();
@@ -77,8 +76,6 @@ public abstract class ClusterManagerBase {
             owner = vertx;
             node = joining;
             nodeHooks.clear();
-            addressCheck = new AddressCheck(joining, host.log());
-            joining.nodeListener(addressCheck);
             early.forEach(joining::nodeListener);
             connectionListeners.forEach(joining::addConnectionListener);
         }
@@ -223,7 +220,7 @@ public abstract class ClusterManagerBase {
     }
 
     protected CompletionStage<Void> setInfo(NodeInfo info) {
-        return node().setInfo(info).thenRun(addressCheck::begin);
+        return node().setInfo(info);
     }
 
     /** Removes a registration. While Vert.x is closing, one that cannot be removed disappears with the session. */

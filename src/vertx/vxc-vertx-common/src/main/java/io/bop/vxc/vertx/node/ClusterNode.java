@@ -30,9 +30,6 @@ import io.vertx.core.shareddata.Lock;
 import io.vertx.core.spi.cluster.NodeInfo;
 import io.vertx.core.spi.cluster.NodeListener;
 import io.vertx.core.spi.cluster.RegistrationInfo;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.SocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -70,6 +67,7 @@ public final class ClusterNode {
     final Locks locks;
     final Elections elections;
     final HolderSessions holders = new HolderSessions(this);
+    final EventBusAddress address = new EventBusAddress(this);
     final CallOrder order;
     final Readiness readiness;
     final CloseSequence closing;
@@ -208,23 +206,13 @@ public final class ClusterNode {
 
     /**
      * Returns the configured host or, by default, the local address of the connection to the cluster, which is
-     * {@code null} before the first connection. A cluster member that reaches its own vxcd over loopback returns the
-     * address at which the other members reach its machine.
+     * {@code null} before the first connection. If that is loopback, but a server on this machine advertises a network
+     * address, it returns that address.
      *
      * @hidden
      */
     public String clusterHost() {
-        if (config.clusterHost() != null) {
-            return config.clusterHost();
-        }
-        VxcClient now = client();
-        String machineAddress = server.machineAddress();
-        SocketAddress address = now == null ? null : now.localAddress();
-        InetAddress local = address instanceof InetSocketAddress ? ((InetSocketAddress) address).getAddress() : null;
-        if (machineAddress != null && (local == null || local.isLoopbackAddress())) {
-            return machineAddress;
-        }
-        return local == null ? null : local.getHostAddress();
+        return config.clusterHost() != null ? config.clusterHost() : address.defaultHost();
     }
 
     // ---- nodes ----
@@ -276,7 +264,8 @@ public final class ClusterNode {
     }
 
     /**
-     * Publishes the info. This is a step of starting Vert.x, so it is retried for as long as a join.
+     * Publishes the info, and fails if this node and another cannot reach each other. This is a step of starting
+     * Vert.x, so it is retried for as long as a join.
      *
      * @hidden
      */
@@ -290,7 +279,7 @@ public final class ClusterNode {
     }
 
     private void publishInfo(long begunNs, CompletableFuture<Void> result) {
-        Stages.whenDone(call(() -> client().nodes().setInfo(NodeInfos.encode(info))), (done, failure) -> {
+        Stages.whenDone(call(() -> address.publish(info)), (done, failure) -> {
             // ENOTFOUND: the node has a new session, but has not rejoined in it yet.
             boolean temporary = Stages.isUnavailable(failure) || Stages.is(failure, VxcError.ENOTFOUND);
             if (temporary && TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begunNs) < config.joinTimeoutMs()) {

@@ -131,8 +131,9 @@ final class NodeSession implements ClientListener, Lifecycle.Actions {
         ManagedServer server = node.server.get();
         LongFunction<CompletionStage<Void>> enter = session -> {
             events().sessionOpened();
-            return server == null ? start(session) : node.server.expireDeparted(client)
-                    .thenComposeAsync(done -> start(session), node.dispatcher);
+            CompletionStage<?> prepared = server == null ? node.address.findServerAddress()
+                    : node.server.expireDeparted(client);
+            return prepared.thenComposeAsync(done -> start(session), node.dispatcher);
         };
         return new JoinAttempts(config, log, client, server, this::isJoining, enter).run(at, node.server.startMs());
     }
@@ -191,7 +192,7 @@ final class NodeSession implements ClientListener, Lifecycle.Actions {
     }
 
     private byte[] info() {
-        return node.info() == null ? NO_INFO : NodeInfos.encode(node.info());
+        return node.info() == null ? NO_INFO : node.address.encode(node.info());
     }
 
     // ---- actions ----

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bop.vxc.VxcClient;
 import io.bop.vxc.VxcError;
+import io.bop.vxc.VxcOptions;
 import io.bop.vxc.testing.Authority;
 import io.bop.vxc.testing.Measure;
 import io.bop.vxc.testing.Proxy;
@@ -24,6 +25,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import org.junit.jupiter.api.Test;
@@ -208,20 +210,65 @@ public abstract class Joining extends Scenario {
         Measure.report("close_ms", tookMs);
     }
 
+    /** Registers a node that has no event bus, so nothing is sent to its address. */
+    private VxcClient stranger(Vxcd server, String namespace, JsonObject info) {
+        VxcClient client = closing(VxcClient.create(
+                new VxcOptions(server.endpoint()).namespace(namespace).timeoutMs(Wait.HANG_MS)));
+        Wait.of(client.openSession(Wait.NEVER_MS));
+        Wait.of(client.nodes().join("stranger", info.put("port", 1).toBuffer().getBytes()));
+        return client;
+    }
+
+    private Future<Vertx> joinBeside(Vxcd server, JsonObject strangerInfo, String publicHost) {
+        String namespace = UUID.randomUUID().toString();
+        stranger(server, namespace, strangerInfo);
+        return join(GENERATION.manager(config(server).put("namespace", namespace).put("clusterPublicHost", publicHost)),
+                new VertxOptions()).onSuccess(this::closed);
+    }
+
+    private static JsonObject advertising(String host) {
+        return new JsonObject().put("host", host);
+    }
+
     @Test
-    void anAddressThatOthersCannotReachIsWarnedOf() {
+    void aNodeCannotJoinIfItOrOneOnAnotherMachineIsOnLoopback() {
         Vxcd server = alone();
-        try (Said said = new Said()) {
-            ClusterManager here = GENERATION.manager(config(server));
-            joined(here);
-            joined(GENERATION.manager(config(server)));
-            assertEquals(0, said.count("clusterHost"), said::toString);
-            // the peer has another address now; nothing is sent there
-            ClusterManager there = GENERATION.manager(config(server).put("clusterPublicHost", "192.0.2.1"));
-            joined(there);
-            Wait.until("the warning of the first", () ->
-                    said.count("advertises 127.0.0.1", "node " + there.getNodeId() + " is at 192.0.2.1",
-                            "\"clusterHost\"", "\"clusterPublicHost\"", "quarkus.vertx.cluster.host") == 2);
+        JsonObject remote = advertising("192.0.2.1").put("machine", "another");
+        JsonObject remoteLoopback = advertising("localhost").put("machine", "another").put("loopback", true);
+        for (String host : new String[] {null, "localhost", "0.0.0.0"}) {
+            failure(joinBeside(server, remote, host), PROMPT_MS, "node stranger", "192.0.2.1", "On this node",
+                    "\"clusterHost\"", "\"clusterPublicHost\"", "quarkus.vertx.cluster.host");
         }
+        failure(joinBeside(server, remoteLoopback, "192.0.2.2"), PROMPT_MS, "On that node");
+        failure(joinBeside(server, remoteLoopback, null), PROMPT_MS, "On both");
+        of(joinBeside(server, remote, "192.0.2.2"));
+    }
+
+    @Test
+    void nodesOfOneMachineMayMixLoopbackAndOtherAddresses() {
+        Vxcd server = alone();
+        joined(GENERATION.manager(config(server)));
+        joined(GENERATION.manager(config(server).put("clusterPublicHost", "192.0.2.1")));
+        joined(GENERATION.manager(config(server)));
+    }
+
+    @Test
+    void aDisconnectedNodeKeepsNoneFromJoining() {
+        Vxcd server = alone();
+        Wait.of(stranger(server, "", advertising("127.0.0.1").put("machine", "before").put("loopback", true))
+                .abandon());
+        VxcClient operator = client(server.endpoint());
+        Wait.until("it is disconnected", () -> Wait.of(operator.cluster().sessions()).stream()
+                .noneMatch(each -> each.nodeId().equals("stranger") && each.isConnected()));
+        joined(GENERATION.manager(config(server)));
+    }
+
+    @Test
+    void aNodeOfTheLastReleaseIsJudgedByItsAddress() {
+        Vxcd server = alone();
+        of(joinBeside(server, advertising("127.0.0.1"), null));
+        of(joinBeside(server, advertising("127.0.0.1"), "192.0.2.2"));
+        of(joinBeside(server, new JsonObject(), null));
+        failure(joinBeside(server, advertising("192.0.2.1"), null), PROMPT_MS, "On this node");
     }
 }
