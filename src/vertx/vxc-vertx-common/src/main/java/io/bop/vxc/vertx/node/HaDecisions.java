@@ -93,7 +93,6 @@ final class HaDecisions {
     }
 
     private final String self;
-    private final int quorumSize; // 0 if it is unknown
     private final Actions actions;
     private final List<Copy> copies = new ArrayList<>();
     private final Set<String> undeployed = new LinkedHashSet<>();
@@ -101,6 +100,7 @@ final class HaDecisions {
     private final List<Verticle> starts = new ArrayList<>(); // the restarts in progress
     private HaEntry reported; // by Vert.x; null without HA, and once Vert.x closes
     private boolean cutOff;
+    private int quorumSize;
     private boolean paused; // there are too few nodes for the quorum
     private boolean awaitsQuorum; // from a pause until Vert.x has counted enough nodes
 
@@ -108,6 +108,11 @@ final class HaDecisions {
         this.self = self;
         this.quorumSize = quorumSize;
         this.actions = actions;
+    }
+
+    /** Must precede the first {@link #count}. */
+    synchronized void setQuorumSize(int size) {
+        quorumSize = size;
     }
 
     // ---- queries ----

@@ -1,7 +1,9 @@
 package io.bop.vxc.vertx.node;
 
 import io.bop.vxc.impl.ExponentialBackoff;
+import io.vertx.core.VertxException;
 import io.vertx.core.spi.cluster.NodeListener;
+import java.lang.reflect.Field;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -51,6 +53,29 @@ final class HaFailover implements NodeListener {
 
     static boolean isOfVertx(NodeListener listener) {
         return listener.getClass().getName().startsWith("io.vertx.core.impl.HAManager");
+    }
+
+    /**
+     * Reads the quorum size through Vert.x's HA listener. It works unless Vert.x is a named module, which a fat jar
+     * never is.
+     *
+     * @throws VertxException if it cannot be read
+     */
+    static int quorumSizeOf(NodeListener listener) {
+        try {
+            return (Integer) field(field(listener, "this$0"), "quorumSize");
+        } catch (ReflectiveOperationException | RuntimeException e) {
+            throw new VertxException("cannot enable HA: the cluster manager cannot read quorumSize, because Vert.x did"
+                    + " not discover it, so verticles could keep their locks or run twice. Merge the files"
+                    + " META-INF/services/io.vertx.core.spi.VertxServiceProvider of all jars, and make the manager"
+                    + " visible to the context class loader", e, true);
+        }
+    }
+
+    private static Object field(Object owner, String name) throws ReflectiveOperationException {
+        Field field = owner.getClass().getDeclaredField(name);
+        field.setAccessible(true);
+        return field.get(owner);
     }
 
     /** Registers this object in place of Vert.x's HA listener. */

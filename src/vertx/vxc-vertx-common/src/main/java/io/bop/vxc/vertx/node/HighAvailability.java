@@ -69,13 +69,11 @@ final class HighAvailability {
         if (!HaFailover.isOfVertx(listener)) {
             return false;
         }
+        if (quorumSize == 0) { // Vert.x reveals its options only to a manager that it has discovered
+            decisions.setQuorumSize(HaFailover.quorumSizeOf(listener));
+        }
         enable();
         failover.supervise(listener);
-        if (quorumSize == 0) {
-            node.log().warn("cannot read Vert.x's quorumSize, because Vert.x did not discover this cluster manager;"
-                    + " if it is above 1, an HA verticle may briefly run twice after a partition. Merge the files"
-                    + " META-INF/services/io.vertx.core.spi.VertxServiceProvider in the fat jar");
-        }
         return true;
     }
 

@@ -10,7 +10,6 @@ import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.json.JsonObject;
-import io.vertx.core.spi.cluster.ClusterManager;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadInfo;
 import java.lang.reflect.Field;
@@ -225,20 +224,6 @@ public abstract class HaRecovery extends Scenario {
         of(queuedLast);
         assertWorkers(2, taker);
         assertEquals(3, Worker.STARTED.size(), "the original, its copy and the marker");
-    }
-
-    /** Like a missing service file, a wrapper hides the manager from Vert.x 5. Vert.x 4 needs no discovery. */
-    @Test
-    void anUnknownQuorumSizeIsLogged() {
-        Said said = closing(new Said());
-        joinHa(1, 0);
-        assertEquals(0, said.count("quorumSize"));
-        ClusterManager manager = Generation.present().manager(config(server.endpoint()));
-        Object wrapper = java.lang.reflect.Proxy.newProxyInstance(getClass().getClassLoader(),
-                new Class<?>[] {ClusterManager.class}, (self, method, arguments) -> method.invoke(manager, arguments));
-        of(of(Generation.present().clustered((ClusterManager) wrapper, new VertxOptions().setHAEnabled(true))).close());
-        int warnings = System.getProperty("vertxVersion").startsWith("4") ? 0 : 1;
-        assertEquals(warnings, said.count("quorumSize", "META-INF/services"));
     }
 
     @Test

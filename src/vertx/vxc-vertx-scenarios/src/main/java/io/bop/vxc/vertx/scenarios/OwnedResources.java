@@ -17,10 +17,17 @@ import io.vertx.core.Promise;
 import io.vertx.core.ThreadingModel;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
+import io.vertx.core.spi.VertxServiceProvider;
+import io.vertx.core.spi.VertxThreadFactory;
+import java.io.IOException;
 import java.lang.ref.WeakReference;
+import java.net.URL;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.Enumeration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -47,6 +54,10 @@ public abstract class OwnedResources extends Scenario {
         Scripted.reset();
         server = alone();
         operator = client(server.endpoint());
+        start();
+    }
+
+    private void start() {
         node = closing(of(Node.joining(config(server).put("sessionTimeoutMs", Wait.NEVER_MS).put("timeoutMs", 10_000),
                 new VertxOptions().setHAEnabled(true).setQuorumSize(2))));
         map = of(node.vertx.sharedData().<String, Integer>getAsyncMap("m").map(SharedMap::of));
@@ -117,6 +128,42 @@ public abstract class OwnedResources extends Scenario {
     }
 
     // ---- locks ----
+
+    @Test
+    void anHaVerticleGetsItsLockAgainInAFatJarWithoutTheServiceFile() {
+        node.close();
+        withoutServiceFile(this::start);
+        Scripted.STARTS.put("root", self -> self.lock("root").compose(lock -> watch("root")));
+        deployHa(Scripted.options("root")).run();
+        assertHeld("root");
+        assertHandled(1, "root");
+    }
+
+    /** The provider in the service file that the fat jar has kept. */
+    public static final class OtherLibrary implements VertxThreadFactory {
+    }
+
+    /** Vert.x asks the context class loader first, and its own only if that one has no provider. */
+    private void withoutServiceFile(Runnable action) {
+        Thread thread = Thread.currentThread();
+        ClassLoader all = thread.getContextClassLoader();
+        Path file = folder.resolve("providers");
+        thread.setContextClassLoader(new ClassLoader(all) {
+            @Override
+            public Enumeration<URL> getResources(String name) throws IOException {
+                if (!name.endsWith(VertxServiceProvider.class.getName())) {
+                    return super.getResources(name);
+                }
+                Files.write(file, Collections.singleton(OtherLibrary.class.getName()));
+                return Collections.enumeration(Collections.singleton(file.toUri().toURL()));
+            }
+        });
+        try {
+            action.run();
+        } finally {
+            thread.setContextClassLoader(all);
+        }
+    }
 
     @Test
     void aRestartedHaVerticleAndItsDescendantsGetTheirLocksAgain() {
