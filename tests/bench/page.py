@@ -21,7 +21,7 @@ SYSTEMS = ["ours", "etcd", "ZooKeeper"]
 MANAGERS = {"ours": "vertx-cluster", "ours, one vxcd": "vertx-cluster, one node", "vertx-zookeeper": "ZooKeeper",
             "vertx-hazelcast": "Hazelcast", "vertx-infinispan": "Infinispan"}
 TRAFFIC = {name: MANAGERS[name] for name in ("ours", "vertx-hazelcast", "vertx-infinispan")}
-RESTARTED = {"ours, drainMs": "vertx-cluster, `drainMs` 500", **TRAFFIC, traffic.SERVERS: "vertx-cluster's servers"}
+RESTARTED = {**TRAFFIC, traffic.SERVERS: "vertx-cluster's servers"}
 PAGE = "reference/performance.md"
 SOURCES = ["machine", "throughput", "latency", "cluster", "failover", "crowd", "vertx", "traffic", "growth", "scale",
            "tls", "values", "readiness", "snapshot", "catch_up", "sites", "capacity", "idle", "portable",

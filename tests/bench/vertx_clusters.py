@@ -247,15 +247,6 @@ class OursNearCache(Ours):
         return [*super().jvm_options(number), "-Dvxc.nearCache=" + self.CONFIG]
 
 
-class OursDraining(Ours):
-    """Three vxcd, and the setting that the manual recommends for rolling upgrades."""
-
-    NAME = "ours, drainMs"
-
-    def jvm_options(self, number: int) -> list[str]:
-        return [*super().jvm_options(number), "-Dvxc.drainMs=500"]
-
-
 class OursSessionStore(Ours):
     """Three vxcd, and our web session store instead of Vert.x Web's."""
 

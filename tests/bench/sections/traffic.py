@@ -9,7 +9,7 @@ import rolling_restart
 import server_cost
 import vertx_clusters
 from programs import BenchError
-from vertx_clusters import NODES, VALUE_SIZE, Hazelcast, Infinispan, Manager, Ours, OursDraining
+from vertx_clusters import NODES, VALUE_SIZE, Hazelcast, Infinispan, Manager, Ours
 from web_users import Balancer, Users
 
 NAME, TITLE = "traffic", "Event bus and rolling restarts"
@@ -162,7 +162,6 @@ def measure(ctx: Any) -> dict[str, Any]:
     raw["costs"] = _costs(ours, runs)
     for manager in managers:
         raw["restarts"][manager.NAME] = _restart_and_stop(ctx, manager, runs)
-    raw["restarts"][OursDraining.NAME] = _restart_and_stop(ctx, start_service(ctx, OursDraining), runs)
     return raw
 
 
@@ -199,17 +198,10 @@ def summary(raw: dict) -> figures.Summary:
 
 
 def targets(raw: dict) -> list[dict]:
-    rows, peers = summary(raw), [name for name in raw["steady"] if name != Ours.NAME]
-    found = [figures.at_most("rolling restart of the %s: failed requests and lost messages" % what,
-                             sum(rows["restart %s failed" % kind][name] for kind in rolling_restart.KINDS), 0)
-             for name, what in [(SERVERS, "servers"), (OursDraining.NAME, "JVMs with drainMs")]]
-    if not peers:
-        return found
-    for kind in rolling_restart.KINDS:
-        row = rows["restart %s failed" % kind]
-        found.append(figures.at_most("rolling restart of the JVMs with the defaults: %s, against the best peer"
-                                     % RESTARTS[kind + " failed"], row[Ours.NAME], min(row[peer] for peer in peers)))
-    return found
+    rows = summary(raw)
+    return [figures.at_most("rolling restart of the %s: failed requests and lost messages" % what,
+                            sum(rows["restart %s failed" % kind][name] for kind in rolling_restart.KINDS), 0)
+            for name, what in [(SERVERS, "servers"), (Ours.NAME, "JVMs")]]
 
 
 def restart_table(rows: figures.Summary, heads: dict[str, str]) -> str:
