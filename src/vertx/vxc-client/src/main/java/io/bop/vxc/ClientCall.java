@@ -13,7 +13,7 @@ class ClientCall<T> extends Call {
             .map(kind -> kind.name().toLowerCase(Locale.ROOT)).toArray(String[]::new);
 
     final VxcClient client;
-    final CallFuture<T> future = new CallFuture<>(this::canceled);
+    final CallFuture<T> future;
     final CallMode mode;
     private final Function<Message, T> decode;
     private final String operation;
@@ -24,6 +24,7 @@ class ClientCall<T> extends Call {
         session = mode.session;
         ordering = mode.ordering;
         this.client = client;
+        future = new CallFuture<>(client, this::canceled);
         this.mode = mode;
         this.decode = decode;
         operation = OPERATIONS[request.kind.ordinal()];

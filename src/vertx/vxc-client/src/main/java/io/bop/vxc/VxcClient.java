@@ -219,7 +219,7 @@ public final class VxcClient implements AutoCloseable {
 
     private CompletionStage<Long> wantSession(
             long session, byte[] secret, long firstSequence, long leaseMs, byte[] name, long timeoutMs) {
-        CompletableFuture<Long> opened = new CompletableFuture<>();
+        CompletableFuture<Long> opened = new CallFuture<>(this, () -> { });
         SessionWish wish = new SessionWish(session, secret, firstSequence, leaseMs, name, timeoutMs,
                 options.closeGraceMs) {
             @Override
@@ -238,7 +238,7 @@ public final class VxcClient implements AutoCloseable {
 
     /** Returns the handle with which another client can resume the session, or {@code null} if none is open. */
     public CompletionStage<SessionHandle> sessionHandle() {
-        CompletableFuture<SessionHandle> handle = new CompletableFuture<>();
+        CompletableFuture<SessionHandle> handle = new CallFuture<>(this, () -> { });
         execute(nowMs -> {
             SessionHandle now = core.sessionId() == 0 ? null
                     : new SessionHandle(core.sessionId(), core.sessionSecret(), core.nextSequence(), core.leaseMs());
@@ -405,6 +405,10 @@ public final class VxcClient implements AutoCloseable {
         CompletableFuture<T> future = new CompletableFuture<>();
         future.completeExceptionally(failure);
         return future;
+    }
+
+    boolean isInCallback() {
+        return dispatcher.isHere();
     }
 
     void dispatch(Runnable task) {

@@ -3,6 +3,7 @@ package io.bop.vxc;
 import static io.bop.vxc.testing.Wait.of;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bop.vxc.testing.Vxcd;
@@ -15,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -89,6 +91,16 @@ class DirectIT {
         first.release();
         assertTrue(of(onIoThread));
         assertFalse(VxcClient.isIoThread());
+    }
+
+    @Test
+    void waitingInACallbackIsAnErrorInsteadOfADeadlock() {
+        VxcCounter counter = client.counter("waiting");
+        drainUntil(counter.get().thenRun(() -> {
+            CompletableFuture<Long> call = counter.direct().get().toCompletableFuture();
+            assertThrows(IllegalStateException.class, () -> call.get(1, TimeUnit.MILLISECONDS));
+            assertThrows(IllegalStateException.class, call::join);
+        }));
     }
 
     @Test
