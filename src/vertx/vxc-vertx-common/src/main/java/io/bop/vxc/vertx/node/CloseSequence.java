@@ -11,7 +11,7 @@ import java.util.function.Supplier;
  * Closes a node in these steps:
  *
  * <ol>
- *   <li>Withdraw its candidates that do not lead and, unless it is alone, its registrations.
+ *   <li>Withdraw its candidates that do not lead and, unless it is alone, the registrations of shared addresses.
  *   <li>Stop the singletons when the accepted requests are answered.
  *   <li>Wait until its consumers are {@linkplain Drain quiet}. Vert.x then stops the other verticles.
  *   <li>Release each leadership when its verticle has stopped, and remove the HA entry.
@@ -41,7 +41,7 @@ final class CloseSequence {
     CloseSequence(ClusterNode node) {
         this.node = node;
         drainMs = node.config().drainMs();
-        drain = new Drain(drainMs);
+        drain = new Drain(drainMs, node.registrations::withdraw);
     }
 
     /** The event bus is starting. */
@@ -84,10 +84,14 @@ final class CloseSequence {
 
     /**
      * Vert.x removes a consumer before it reports that to the manager, and discards what other nodes send until they
-     * have learned of it, so they must learn first. Returns the addresses whose registrations were withdrawn.
+     * have learned of it, so they must learn first. Returns the addresses of the cluster-wide consumers.
+     *
+     * <p>An address that no other node serves stays registered unless it keeps the node busy, because nobody else could
+     * take its messages, and Vert.x promises that it is reachable during the verticle's {@code stop}.
      */
     private CompletableFuture<Set<String>> withdraw() {
-        return unlessSilent(node.registrations::withdrawOwn, Math.min(drainMs, DELAY_MS_MAX)).handle((all, failure) -> {
+        long delayMs = Math.min(drainMs, DELAY_MS_MAX);
+        return unlessSilent(node.registrations::withdrawShared, delayMs).handle((all, failure) -> {
             if (all != null) {
                 return all;
             }

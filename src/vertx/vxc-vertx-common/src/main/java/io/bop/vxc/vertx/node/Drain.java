@@ -4,6 +4,7 @@ import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.eventbus.DeliveryContext;
 import io.vertx.core.eventbus.Message;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -11,6 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 
 /**
  * Observes the consumers of this node, and decides when they have handled what was sent to them. Thread-safe.
@@ -30,20 +32,25 @@ final class Drain {
     final CompletableFuture<Void> quiet = new CompletableFuture<>();
 
     private final long limitMs;
+    private final Consumer<Set<String>> withdraw;
     private final Map<String, Long> unanswered = new ConcurrentHashMap<>(); // arrival in ns, by reply address
     private final Set<String> own = ConcurrentHashMap.newKeySet(); // sent during the drain, so they may never cease
     private final LongAdder handlersRunning = new LongAdder();
     private final AtomicBoolean replied = new AtomicBoolean(); // since the last check
-    private final AtomicBoolean arrived = new AtomicBoolean(); // the same
+    private final Set<String> active = ConcurrentHashMap.newKeySet(); // addresses with a message since then
     private volatile Context reader;
-    private volatile Set<String> withdrawn; // null unless the drain is in progress
+    private volatile Set<String> draining; // the addresses; null unless the drain is in progress
     private volatile long prunedNs = System.nanoTime();
 
-    /** @param limitMs the longest drain, and so the age at which a request is no longer expected to be answered */
-    Drain(long limitMs) {
+    /**
+     * @param limitMs the longest drain, and so the age at which a request is no longer expected to be answered
+     * @param withdraw receives the addresses that still get messages when the drain could have ended
+     */
+    Drain(long limitMs, Consumer<Set<String>> withdraw) {
         this.limitMs = limitMs;
+        this.withdraw = withdraw;
         Stages.then(quiet, () -> {
-            withdrawn = null;
+            draining = null;
             answered.complete(null);
         });
     }
@@ -60,13 +67,13 @@ final class Drain {
     private void deliver(DeliveryContext<Object> delivery) {
         Message<?> message = delivery.message();
         String replyAddress = message.replyAddress();
-        Set<String> addresses = withdrawn;
+        Set<String> addresses = draining;
         boolean ownRequest = addresses != null && replyAddress != null && own.remove(replyAddress);
         if (replyAddress != null && !ownRequest) {
             accept(replyAddress);
         }
         if (addresses != null && !ownRequest && addresses.contains(message.address())) {
-            arrived.set(true);
+            active.add(message.address());
         }
         handlersRunning.increment();
         try {
@@ -87,9 +94,9 @@ final class Drain {
     private void send(DeliveryContext<Object> delivery) {
         Message<?> message = delivery.message();
         boolean isReply = unanswered.remove(message.address()) != null;
-        if (withdrawn != null && isReply) {
+        if (draining != null && isReply) {
             replied.set(true);
-        } else if (withdrawn != null && message.replyAddress() != null) {
+        } else if (draining != null && message.replyAddress() != null) {
             own.add(message.replyAddress());
         }
         delivery.next();
@@ -104,35 +111,52 @@ final class Drain {
         return TimeUnit.NANOSECONDS.toMillis(nowNs - sinceNs) >= limitMs;
     }
 
-    /** @param addresses those whose registrations were withdrawn. Without any, only accepted requests are awaited */
+    /** @param addresses those of the cluster-wide consumers. Without any, only accepted requests are awaited */
     void start(Set<String> addresses) {
         prune(System.nanoTime());
         if (reader == null || addresses.isEmpty() && unanswered.isEmpty()) {
             quiet.complete(null);
             return;
         }
-        withdrawn = addresses;
+        draining = addresses;
         CompletableFuture<Void> limit = Threads.delay(limitMs);
         Stages.into(quiet, limit);
         Stages.into(limit, quiet);
-        checkLater(addresses.isEmpty() ? CHECK_MS : QUIET_MS, 0);
+        new Checks(addresses.isEmpty() ? CHECK_MS : QUIET_MS).scheduleNext();
     }
 
-    private void checkLater(long requiredMs, long quietMs) {
-        Threads.after(CHECK_MS, () -> Contexts.run(reader, () -> check(requiredMs, quietMs + CHECK_MS)));
-    }
+    /** The checks of one drain, which run one after another. */
+    private final class Checks {
+        private final long requiredMs;
+        private long totalMs;
+        private long quietMs;
 
-    private void check(long requiredMs, long quietMs) {
-        prune(System.nanoTime());
-        boolean answering = !unanswered.isEmpty() | replied.getAndSet(false);
-        boolean handling = handlersRunning.sum() != 0 | arrived.getAndSet(false);
-        if (!answering) {
-            answered.complete(null);
+        Checks(long requiredMs) {
+            this.requiredMs = requiredMs;
         }
-        if (!answering && !handling && quietMs >= requiredMs) {
-            quiet.complete(null);
-        } else if (!quiet.isDone()) {
-            checkLater(requiredMs, answering || handling ? 0 : quietMs);
+
+        void scheduleNext() {
+            Threads.after(CHECK_MS, () -> Contexts.run(reader, this::check));
+        }
+
+        private void check() {
+            prune(System.nanoTime());
+            Set<String> busy = new HashSet<>(active);
+            active.removeAll(busy);
+            boolean answering = !unanswered.isEmpty() | replied.getAndSet(false);
+            totalMs += CHECK_MS;
+            quietMs = answering || !busy.isEmpty() || handlersRunning.sum() != 0 ? 0 : quietMs + CHECK_MS;
+            if (!answering) {
+                answered.complete(null);
+            }
+            if (totalMs > QUIET_MS && !busy.isEmpty()) {
+                withdraw.accept(busy);
+            }
+            if (quietMs >= requiredMs) {
+                quiet.complete(null);
+            } else if (!quiet.isDone()) {
+                scheduleNext();
+            }
         }
     }
 }

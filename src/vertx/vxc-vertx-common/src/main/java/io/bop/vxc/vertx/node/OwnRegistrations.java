@@ -22,6 +22,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -107,14 +108,28 @@ final class OwnRegistrations {
     }
 
     /**
-     * Permanently removes the current registrations from the server, and returns their addresses. Their
-     * consumers still receive the messages of this node. Later registrations are added as usual.
+     * Withdraws the registrations at the addresses that another node also serves. Returns the addresses of all
+     * cluster-wide consumers.
      */
-    CompletionStage<Set<String>> withdrawAll() {
-        List<Key> all = clusterWide();
-        withdrawn.addAll(all);
-        return Stages.forEach(all, IN_FLIGHT_MAX, this::write)
-                .thenApply(done -> all.stream().map(key -> key.address).collect(Collectors.toSet()));
+    CompletionStage<Set<String>> withdrawShared(String self) {
+        Set<String> all = clusterWide().stream().map(key -> key.address).collect(Collectors.toSet());
+        Set<String> shared = ConcurrentHashMap.newKeySet();
+        return Stages.forEach(all, IN_FLIGHT_MAX, address -> client.get().registrations().ordered(Ordering.URGENT)
+                .get(address).thenAccept(rows -> {
+                    if (rows.stream().anyMatch(row -> !row.nodeId().equals(self))) {
+                        shared.add(address);
+                    }
+                })).thenComposeAsync(done -> withdraw(shared), dispatcher).thenApply(done -> all);
+    }
+
+    /**
+     * Permanently removes the current registrations at these addresses from the server. Their consumers still receive
+     * the messages of this node. Later registrations are added as usual.
+     */
+    CompletionStage<Void> withdraw(Set<String> addresses) {
+        List<Key> keys = clusterWide().stream().filter(key -> addresses.contains(key.address) && withdrawn.add(key))
+                .collect(Collectors.toList());
+        return Stages.forEach(keys, IN_FLIGHT_MAX, this::write);
     }
 
     private List<Key> clusterWide() {

@@ -131,9 +131,14 @@ final class Registrations {
         }
     }
 
-    /** See {@link OwnRegistrations#withdrawAll}. */
-    CompletionStage<Set<String>> withdrawOwn() {
-        return dispatcher.call(own::withdrawAll);
+    /** See {@link OwnRegistrations#withdrawShared}. */
+    CompletionStage<Set<String>> withdrawShared() {
+        return dispatcher.call(() -> own.withdrawShared(self));
+    }
+
+    /** See {@link OwnRegistrations#withdraw}. A failed write is retried. */
+    void withdraw(Set<String> addresses) {
+        dispatcher.execute(() -> own.withdraw(addresses));
     }
 
     // ---- sessions ----

@@ -17,10 +17,9 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.ThreadingModel;
 import io.vertx.core.Verticle;
+import io.vertx.core.eventbus.DeliveryOptions;
 import io.vertx.core.eventbus.Message;
 import io.vertx.core.json.JsonObject;
-import java.util.Collections;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
@@ -80,13 +79,14 @@ public abstract class Draining extends Scenario {
         return node;
     }
 
-    private List<String> addresses() {
-        return Wait.of(operator.registrations().addresses());
+    private boolean isRegistered(Node node, String address) {
+        return Wait.of(operator.registrations().get(address)).stream().anyMatch(row -> row.nodeId().equals(node.id()));
     }
 
     private Future<Void> closeUntilWithdrawn(Node node) {
+        other.consume(ADDRESS);
         Future<Void> closed = node.vertx.close();
-        Wait.until("the registration is withdrawn", () -> addresses().isEmpty());
+        Wait.until("the registration is withdrawn", () -> !isRegistered(node, ADDRESS));
         return closed;
     }
 
@@ -176,13 +176,14 @@ public abstract class Draining extends Scenario {
         Future<Void> closed = closeUntilWithdrawn(node);
         long drainedMs = (Wait.of(stoppingNs) - beganNs) / 1_000_000;
         assertTrue(drainedMs >= DRAIN_MS || said.count(UNDRAINED) > 0, () -> drainedMs + " ms");
-        assertEquals(node.id(), node.ask(ADDRESS));
+        DeliveryOptions here = new DeliveryOptions().setLocalOnly(true);
+        assertEquals(node.id(), of(node.vertx.eventBus().request(ADDRESS, "who?", here)).body());
         finish(closed);
     }
 
     @Test
-    void withoutADrainConsumersAreReachableUntilTheirVerticleHasStopped() {
-        Node node = serving(config(server));
+    void theOnlyConsumerOfAnAddressIsReachableUntilItsVerticleHasStopped() {
+        Node node = serving(byDefault());
         Future<Void> closed = node.vertx.close();
         Wait.of(stoppingNs);
         assertEquals(node.id(), other.ask(ADDRESS));
@@ -190,14 +191,22 @@ public abstract class Draining extends Scenario {
     }
 
     @Test
+    void theOnlyConsumerOfAnAddressIsWithdrawnIfItStaysBusy() {
+        Node node = serving(draining(Wait.NEVER_MS));
+        other.vertx.setPeriodic(10, timer -> other.asking(ADDRESS));
+        finish(node.vertx.close());
+    }
+
+    @Test
     void aNewSessionRestoresOnlyTheConsumersThatWereAddedSince() {
         Node node = serving(draining(1));
         Future<Void> closed = closeUntilWithdrawn(node);
         node.consuming("late");
-        Wait.until("it is registered", () -> !addresses().isEmpty());
+        Wait.until("it is registered", () -> isRegistered(node, "late"));
         Wait.of(operator.cluster().expireSession(node.session(operator).session()));
         Wait.until("the node has rejoined", () -> said.count(node.id(), "has rejoined") > 0);
-        assertEquals(Collections.singletonList("late"), addresses());
+        assertTrue(isRegistered(node, "late"));
+        assertFalse(isRegistered(node, ADDRESS));
         finish(closed);
     }
 
@@ -240,6 +249,7 @@ public abstract class Draining extends Scenario {
     @Test
     void aRejectedWithdrawalIsReportedAndDoesNotDelayClosing() {
         Node node = serving(draining(Wait.NEVER_MS));
+        other.consume(ADDRESS);
         relay.refusal = request -> request.kind == Kind.REGISTRATION_REMOVE ? VxcError.ENOSPC : null;
         finish(node.vertx.close());
         assertEquals(1, said.count(UNDRAINED), said::toString);

@@ -96,7 +96,7 @@ public final class Managed<M> implements TestRule, BeforeEachCallback, AfterEach
         configuration.put("namespace", namespace());
         configuration.put("timeoutMs", Wait.HANG_MS);
         configuration.put("joinTimeoutMs", Wait.HANG_MS);
-        configuration.put("drainMs", 0); // hundreds of closes would each take half a second
+        configuration.put("drainMs", 1); // drains as by default, but does not add half a second to each close
         // upstream's tests put objects of their own classes into maps
         configuration.put("serialization", Collections.singletonMap("allow", Collections.singletonList("io.vertx.**")));
         M manager = factory.apply(configuration);
