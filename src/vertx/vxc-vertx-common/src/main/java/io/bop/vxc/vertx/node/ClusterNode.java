@@ -121,7 +121,7 @@ public final class ClusterNode {
         locks = new Locks(this);
         elections = new Elections(this);
         nearCaches = new NearCaches(this, log, sessions::dispatchAfter);
-        readiness = new Readiness(config, this::client, server::get, server.warning);
+        readiness = new Readiness(config, this::client, server::get);
         closing = new CloseSequence(this);
         Stages.then(closing.left, threads::retire);
     }
@@ -156,7 +156,6 @@ public final class ClusterNode {
     }
 
     private CompletionStage<Void> connect() {
-        config.warnings().forEach(log::warn);
         if (config.server() == null) {
             return dispatcher.call(() -> session.open(config.endpoints(), new TcpTransport()));
         }
@@ -271,7 +270,7 @@ public final class ClusterNode {
      */
     public CompletionStage<Void> setInfo(NodeInfo info) {
         this.info = info;
-        server.warning.eventBusAdvertised(info.host());
+        server.checkEventBus(info.host());
         closing.trackMessages();
         CompletableFuture<Void> result = new CompletableFuture<>();
         publishInfo(System.nanoTime(), result);
