@@ -178,7 +178,9 @@ public final class TestNode {
         return manager.connectionState().isConnected() && manager.getNodes().equals(members) && members.contains(id());
     }
 
-    /** Begins to close Vert.x, without a drain. A node that cannot reach the server does not try to leave. Idempotent. */
+    /**
+     * Begins to close Vert.x, without a drain. A node that cannot reach the server does not try to leave. Idempotent.
+     */
     CompletionStage<Void> close() {
         if (closed == null) {
             if (!started.isDone() || manager.isActive() && (cutOff || server.isStopped())) {
