@@ -77,12 +77,6 @@ static void log_certificate_warnings(struct vxc_node *n)
     if (vxc_tls_context_check_own_certificate(n->tls.server, &err) != 0) {
         vxc_logger_event(&n->logger, VXC_LOGGED_CERTIFICATE_INVALID, "why=\"%s\"", err.text);
     }
-    if (!vxc_tls_context_key_file_is_private(n->tls.server)) {
-        vxc_logger_event(
-            &n->logger, VXC_LOGGED_KEY_NOT_PRIVATE,
-            "file=%s/tls.key why=\"the file is readable by all users of this machine\"",
-            n->options.tls);
-    }
 }
 
 int vxc_node_enable_listener_tls(struct vxc_node *n, struct vxc_error *err)

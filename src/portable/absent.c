@@ -94,7 +94,6 @@ UNREACHABLE(int vxc_tls_context_check_own_certificate(const struct vxc_tls_conte
 UNREACHABLE(const struct vxc_tls_expiry *vxc_tls_context_expiry(const struct vxc_tls_context *c))
 UNREACHABLE(int64_t vxc_tls_context_expiry_unix_s(const struct vxc_tls_context *c))
 UNREACHABLE(bool vxc_tls_context_reload_is_due(const struct vxc_tls_context *c))
-UNREACHABLE(bool vxc_tls_context_key_file_is_private(const struct vxc_tls_context *c))
 UNREACHABLE(int vxc_tls_stream_create(const struct vxc_tls_context *c, const char *name,
                                       struct vxc_tls_stream **s, struct vxc_error *err))
 UNREACHABLE(int vxc_tls_handshake(struct vxc_tls_stream *s, struct vxc_slice *in,

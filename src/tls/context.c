@@ -4,9 +4,12 @@
 #include "base/system/path.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 #include <time.h>
 
 #define CHECK_POLICY "check the crypto policy of this host (openssl.cnf or OPENSSL_CONF)"
@@ -14,16 +17,39 @@
 static const char *const file_names[VXC_TLS_FILES] = {"ca.crt", "tls.crt", "tls.key"};
 enum { CA, OWN, KEY };
 
-/* Rejects a world-writable key. A world-readable one is also unsafe, but only gets a warning,
- * because containers often mount it that way. */
+/* Whether every account can read the file, which a private directory above it prevents. */
+static bool is_world_readable(const char *dir, const char *name)
+{
+    char given[PATH_MAX], path[PATH_MAX];
+    mode_t needed = S_IROTH;
+    struct stat status;
+
+    (void)snprintf(given, sizeof given, "%s/%s", dir, name);
+    if (realpath(given, path) == NULL) {
+        return false;
+    }
+    for (; path[0] != '\0'; *strrchr(path, '/') = '\0', needed = S_IXOTH) {
+        if (stat(path, &status) != 0 || (status.st_mode & needed) == 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* With a node's key, any account could impersonate the node to its clients. */
 [[nodiscard]] static int check_key_file_permissions(const struct vxc_tls_context *context,
                                                     struct vxc_error *err)
 {
-    return (context->file_stats[KEY].st_mode & S_IWOTH) == 0
-               ? 0
-               : vxc_error_set(err, VXC_EINVAL,
-                               "%s/%s: the file is world-writable; run chmod 600 on it",
-                               context->dir, file_names[KEY]);
+    const bool is_writable = (context->file_stats[KEY].st_mode & S_IWOTH) != 0;
+
+    if (is_writable ||
+        (context->side == VXC_TLS_SERVER && is_world_readable(context->dir, file_names[KEY]))) {
+        return vxc_error_set(err, VXC_EINVAL,
+                             "%s/%s: the file is world-%s; run chmod 600 on it, or mount it with "
+                             "mode 0440",
+                             context->dir, file_names[KEY], is_writable ? "writable" : "readable");
+    }
+    return 0;
 }
 
 [[nodiscard]] static int read_file(struct vxc_tls_context *context, int file, EVP_PKEY **key,
@@ -296,11 +322,6 @@ bool vxc_tls_context_files_are_unchanged(const struct vxc_tls_context *context)
         }
     }
     return true;
-}
-
-bool vxc_tls_context_key_file_is_private(const struct vxc_tls_context *context)
-{
-    return (context->file_stats[KEY].st_mode & S_IROTH) == 0;
 }
 
 const struct vxc_tls_expiry *vxc_tls_context_expiry(const struct vxc_tls_context *context)

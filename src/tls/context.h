@@ -69,8 +69,6 @@ void vxc_tls_context_note_server_denial(struct vxc_tls_context *context);
 
 /* Returns false if a file has changed since it was read. */
 bool vxc_tls_context_files_are_unchanged(const struct vxc_tls_context *context);
-/* Returns false if the key is world-readable. */
-bool vxc_tls_context_key_file_is_private(const struct vxc_tls_context *context);
 /* Returns VXC_EINVAL with the reason if peers would reject the local certificate now, whichever CAs
  * they trust. */
 [[nodiscard]] int vxc_tls_context_check_own_certificate(const struct vxc_tls_context *context,

@@ -79,6 +79,18 @@ start nothing data --i-accept-plaintext-on 127.0.0.1
 equal '--i-accept-plaintext-on admits every account' v "$(as $STRANGER vxc map get m k)"
 node_stop
 
+# ---- the key of a node ----
+
+public=$(mktemp -d -p /tmp)
+at_exit "rm -rf '$public'"
+vxc -q cert init "$public/certs" >/dev/null
+chmod 755 "$public/certs" "$public/certs/node" && chmod 644 "$public/certs/node/tls.key"
+node_start tls-data --tls "$public/certs/node" # the top directory is still private
+node_stop
+chmod 755 "$public"
+node_try tls-data --tls "$public/certs/node"
+equal 'a key that every account can read is refused' '2 1' "$node_status $(grep -c 'world-readable' "$node_log")"
+
 # ---- a kernel that lists no sockets ----
 
 start all vxc-data --admin "$admin"

@@ -145,7 +145,6 @@ static void a_world_writable_key_is_rejected(void **state)
     assert_int_equal(chmod(folder_at(&folder, "node/tls.key"), 0644), 0);
     assert_int_equal(
         vxc_tls_context_create(folder_at(&folder, "node"), VXC_TLS_SERVER, &context, &err), 0);
-    assert_false(vxc_tls_context_key_file_is_private(context));
     vxc_tls_context_free(context);
     assert_int_equal(chmod(folder_at(&folder, "node/tls.key"), 0666), 0);
     assert_int_equal(open_as("node", VXC_TLS_SERVER), VXC_EINVAL);
