@@ -40,6 +40,7 @@ final class Drain {
     private final Set<String> active = ConcurrentHashMap.newKeySet(); // addresses with a message since then
     private volatile Context reader;
     private volatile Set<String> draining; // the addresses; null unless the drain is in progress
+    private volatile long sentNs = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(QUIET_MS); // the latest message
     private volatile long prunedNs = System.nanoTime();
 
     /**
@@ -93,6 +94,7 @@ final class Drain {
 
     private void send(DeliveryContext<Object> delivery) {
         Message<?> message = delivery.message();
+        sentNs = System.nanoTime();
         boolean isReply = unanswered.remove(message.address()) != null;
         if (draining != null && isReply) {
             replied.set(true);
@@ -111,10 +113,12 @@ final class Drain {
         return TimeUnit.NANOSECONDS.toMillis(nowNs - sinceNs) >= limitMs;
     }
 
-    /** @param addresses those of the cluster-wide consumers. Without any, only accepted requests are awaited */
+    /** @param addresses those of the cluster-wide consumers */
     void start(Set<String> addresses) {
         prune(System.nanoTime());
-        if (reader == null || addresses.isEmpty() && unanswered.isEmpty()) {
+        // The node's own last message may still be waiting for a lookup or a connection.
+        boolean inFlight = !addresses.isEmpty() || TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - sentNs) < QUIET_MS;
+        if (reader == null || !inFlight && unanswered.isEmpty()) {
             quiet.complete(null);
             return;
         }
@@ -122,7 +126,7 @@ final class Drain {
         CompletableFuture<Void> limit = Threads.delay(limitMs);
         Stages.into(quiet, limit);
         Stages.into(limit, quiet);
-        new Checks(addresses.isEmpty() ? CHECK_MS : QUIET_MS).scheduleNext();
+        new Checks(inFlight ? QUIET_MS : CHECK_MS).scheduleNext();
     }
 
     /** The checks of one drain, which run one after another. */

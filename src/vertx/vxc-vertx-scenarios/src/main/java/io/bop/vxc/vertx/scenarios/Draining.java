@@ -127,6 +127,16 @@ public abstract class Draining extends Scenario {
     }
 
     @Test
+    void whatANodeSendsJustBeforeItClosesArrives() {
+        CompletableFuture<Message<String>> arrived = new CompletableFuture<>();
+        other.<String>consume(ADDRESS, arrived::complete);
+        Node node = join(byDefault());
+        node.vertx.eventBus().send(ADDRESS, "last");
+        node.close();
+        assertEquals("last", Wait.of(arrived).body());
+    }
+
+    @Test
     void aBusyConsumerIsNotQuiet() {
         Node node = join(draining(Wait.NEVER_MS));
         CompletableFuture<Void> handling = new CompletableFuture<>();
