@@ -375,16 +375,6 @@ public final class VxcConfig {
     }
 
     /**
-     * Returns an empty list.
-     *
-     * @deprecated {@link #load} throws a {@link ConfigException} for a setting that has no effect
-     */
-    @Deprecated
-    public List<String> warnings() {
-        return Collections.emptyList();
-    }
-
-    /**
      * Returns how to get the bundled vxcd, or why it is not started, for an application that reaches no server.
      *
      * @hidden
