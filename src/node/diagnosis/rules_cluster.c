@@ -159,6 +159,11 @@ static bool no_primary(const struct vxc_rule_input *s, struct vxc_finding *f)
                    "reachable, and a quorum needs %zu)",
                    t->voters - s->cluster->lost_voters, t->voters, t->voters / 2 + 1);
     }
+    if (!s->cluster->has_primary && t->source != NULL && t->source->last_index == 1) {
+        f->advice = "start the founders that are missing, or mount the disks of the empty ones";
+        return SET(f->cause, "the cluster has no primary: these nodes are empty, and create a "
+                             "cluster only once all founders run");
+    }
     f->advice =
         "unless a leader election completes, see docs/operators/recovery.md, No primary, and run";
     return !s->cluster->has_primary &&

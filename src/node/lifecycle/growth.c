@@ -19,8 +19,10 @@ void vxc_growth_start(struct vxc_node *n)
     if (n->start.plan.awaits_majority && is_still_alone(n)) {
         (void)snprintf(n->growth.withheld, sizeof n->growth.withheld,
                        "this node began as a cluster of its own, and serves applications once "
-                       "%" PRIu64 " of the %" PRIu64 " expected nodes have joined it: start the "
-                       "others with empty data directories, or pin this cluster with --cluster-id",
+                       "%" PRIu64 " of the %" PRIu64
+                       " expected nodes have joined it: start empty nodes, or pin this cluster "
+                       "with --cluster-id; if other nodes have data too, see "
+                       "docs/operators/operations.md, Grow a single node",
                        majority, n->options.expect);
         vxc_logger_event(&n->logger, VXC_LOGGED_MAJORITY_AWAITED,
                          "majority=%" PRIu64 " expect=%" PRIu64, majority, n->options.expect);

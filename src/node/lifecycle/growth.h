@@ -6,7 +6,7 @@ struct vxc_node;
 
 struct vxc_growth {
     bool is_alone;      /* DIR/alone exists */
-    char withheld[256]; /* why applications are not served; "" = they are */
+    char withheld[320]; /* why applications are not served; "" = they are */
 };
 
 /* Call it with a replica, before the first request is read. */
