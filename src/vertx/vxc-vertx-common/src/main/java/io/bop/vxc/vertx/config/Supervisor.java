@@ -260,7 +260,7 @@ final class Supervisor {
                     + files.data + (child != null ? "" : "; it keeps the release and settings that it started with"));
             if (config.isPortable() && lastEndpoint == null) {
                 log.warn("this application uses the portable vxcd, because " + config.bundled().whyPortable()
-                        + ". It is for development and tests: one node on loopback, without TLS or authentication. In"
+                        + ". It is for development and tests: one node on loopback, without TLS. In"
                         + " production, use the native vxcd on Linux; see docs/developers/portable.md");
             }
             lastEndpoint = now;
