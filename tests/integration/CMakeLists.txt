@@ -21,7 +21,7 @@ if(VXC_TESTS)
     target_link_libraries(save_embedded PRIVATE vxc_node)
     # Preloaded into a program: a loader that takes a variable away and a clock that jumps (process.sh), a
     # disk that promises and does not keep (powercut.sh), one whose i-th call fails (io_errors.sh), a
-    # clock that is wrong (restore_tokens.sh), a loop that stands still (admin.sh), slow compression
+    # clock that is wrong (restore_tokens.sh), a stalled event loop (admin.sh), slow compression
     # (snapshot_space.sh), and a kernel that lists no sockets (accounts.sh).
     foreach(source node/forget_tunables node/jump_clock node/stand_still disk/no_flush disk/fail_io disk/slow_zlib
         cluster/wrong_clock node/hide_sockets)

@@ -130,7 +130,7 @@ static bool look_up(struct vxc_typed *t, struct vxc_request request, bool is_req
     vxc_reply_free(&t->reply);
     const int code = vxc_client_call(cli->client, &request, &t->reply);
 
-    /* Whoever may not read may not write either, and the write reports the permission it needs. */
+    /* If the read is denied, so is the write, whose error names the missing permission. */
     if (code != VXC_OK && is_required && (t->encodes || code != VXC_EDENIED)) {
         t->status = vxc_cli_fail_code(cli, code, t->reply.message);
     }
