@@ -147,14 +147,14 @@ END
 }
 
 @test "times are written with their units" {
-    for time in 500ms 2s 1m 1h 1h30m 1d 2w 1h0m5s; do
+    for time in 500ms 2s 1m 1h 1h30m 1d 2w 1h0m5s '1h 30m'; do
         exits 0 vxc map put usage time v --ttl "$time"
         exits 0 vxc context list --timeout "$time" # needs no server, so cannot time out
     done
     exits 0 vxc bench --op ping --seconds 1s -o json
     exits 2 vxc bench --op ping --seconds 500ms
     says 'whole seconds'
-    for time in 5 1h30 30m1h 1,5h '1h 30m' 0s ''; do
+    for time in 5 1h30 30m1h 1,5h '1 30m' 0s ''; do
         exits 2 vxc map put usage time v --ttl "$time"
         says 'expected a duration'
     done

@@ -21,12 +21,13 @@ static uint64_t read_unit(const char **text)
         {3600000, {"h", "hr", "hour", "hours"}},   {60000, {"m", "min", "minute", "minutes"}},
         {1000, {"s", "sec", "second", "seconds"}}, {1, {"ms", "msec"}},
     };
-    const size_t size = strcspn(*text, "0123456789");
+    const char *word = *text + strspn(*text, " ");
+    const size_t size = strcspn(word, "0123456789 ");
 
     for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
         for (size_t j = 0; j < NAMES_MAX && units[i].names[j] != NULL; j++) {
-            if (strlen(units[i].names[j]) == size && memcmp(*text, units[i].names[j], size) == 0) {
-                *text += size;
+            if (strlen(units[i].names[j]) == size && memcmp(word, units[i].names[j], size) == 0) {
+                *text = word + size + strspn(word + size, " ");
                 return units[i].ms;
             }
         }

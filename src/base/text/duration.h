@@ -1,4 +1,4 @@
-/* Parses and formats durations: "500ms", "1.5s", "30min", "1h30m", "1d", "2w". */
+/* Parses and formats durations: "500ms", "1.5s", "30min", "1h30m", "1d", "2 weeks". */
 #ifndef VXC_BASE_TEXT_DURATION_H
 #define VXC_BASE_TEXT_DURATION_H
 

@@ -30,7 +30,7 @@ int vxc_size_read(const char *text, uint64_t bare_unit, uint64_t *bytes)
     if (!vxc_decimal_read(&text, &number) || (*text == '\0' && number.millionths != 0)) {
         return VXC_EINVAL;
     }
-    unit = *text == '\0' ? bare_unit : read_unit(text);
+    unit = *text == '\0' ? bare_unit : read_unit(text + (text[0] == ' ' && text[1] != '\0'));
     if (unit == 0) {
         return VXC_EINVAL;
     }

@@ -12,9 +12,9 @@
 static void durations_are_parsed_only_with_valid_units(void **state)
 {
     static const char *const wrong[] = {
-        "",      "5",      "ms",     "-1s", "1.s",  ".5s",  "0.5ms",
-        "1mi",   "1min1m", "1 s",    "1S",  "0s",   "1h0",  "99999999999999999999s",
-        "30m1h", "1s1s",   "1h 30m", "1y",  "0h0m", "1h-5m"};
+        "",      "5",      "ms",    "-1s", "1.s",  ".5s",  "0.5ms",
+        "1mi",   "1min1m", "1 1s",  "1S",  "0s",   "1h0",  "99999999999999999999s",
+        "30m1h", "1s1s",   "1 m s", "1y",  "0h0m", "1h-5m"};
     uint64_t ms;
 
     (void)state;
@@ -27,6 +27,8 @@ static void durations_are_parsed_only_with_valid_units(void **state)
     assert_int_equal(vxc_duration_read("1h", &ms), 0);
     assert_int_equal(ms, 3600000);
     assert_int_equal(vxc_duration_read("1h30m", &ms), 0);
+    assert_int_equal(ms, 5400000);
+    assert_int_equal(vxc_duration_read("1 hour 30 min", &ms), 0);
     assert_int_equal(ms, 5400000);
     assert_int_equal(vxc_duration_read("1d", &ms), 0);
     assert_int_equal(ms, 86400000);

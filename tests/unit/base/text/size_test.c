@@ -21,6 +21,7 @@ static void sizes_are_powers_of_1024(void **state)
                  {"4G", 4ull << 30},
                  {"4Gi", 4ull << 30},
                  {"4gb", 4ull << 30},
+                 {"4 GB", 4ull << 30},
                  {"4GiB", 4ull << 30},
                  {"1.5G", 3ull << 29},
                  {"0.25TiB", 1ull << 38},
@@ -41,8 +42,8 @@ static void sizes_are_powers_of_1024(void **state)
 static void malformed_sizes_are_rejected(void **state)
 {
     static const char *const wrong[] = {
-        "",     "G",  "-4G",  "+4G",  "4 G", "1.5", "1.G",  ".5G",
-        "1,5G", "4i", "4Gii", "4GBi", "4P",  "1e3", "1G1M", "18446744073709551616"};
+        "",     "G",  "-4G",  "+4G",  "4 ", "1.5", "1.G",  ".5G",
+        "1,5G", "4i", "4Gii", "4GBi", "4P", "1e3", "1G1M", "18446744073709551616"};
     uint64_t bytes;
 
     (void)state;

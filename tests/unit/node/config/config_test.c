@@ -142,7 +142,7 @@ static void durations_may_have_units(void **state)
     assert_int_equal(config.timeout_ms, 90000);
     assert_int_equal(config.ping_interval_ms, 500);
     expect_refusal(LOAD("--timeout", "2h"), "\"2h\" is not a number from 100 to 3600000");
-    expect_refusal(LOAD("--timeout", "20 s"), "\"20 s\"");
+    expect_refusal(LOAD("--timeout", "20 x"), "\"20 x\"");
     expect_refusal(LOAD("--port", "7s"), "\"7s\"");
 }
 
@@ -226,7 +226,7 @@ static void memory_sizes_accept_units_and_default_to_mib(void **state)
     assert_int_equal(config.clean_cache_mib, 1024);
     expect_refusal(LOAD("--memory", "512K"), "is not a size");
     expect_refusal(LOAD("--memory", "lots"), "--memory: \"lots\" is not a size");
-    expect_refusal(LOAD("--memory", "4 G"), "is not a size");
+    expect_refusal(LOAD("--memory", "4 X"), "is not a size");
     expect_refusal(LOAD("--memory", "-4G"), "is not a size");
     expect_refusal(LOAD("--memory", "17592186044417T"), "is not a size");
 }
