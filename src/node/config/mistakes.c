@@ -72,9 +72,10 @@ int vxc_option_check_unit(const struct vxc_option *o, const char *where, const c
         if (strcmp(o->name, long_durations[i].name) == 0 &&
             (number < long_durations[i].plausible_ms_min ||
              (number % MINUTE_S == 0 && number % long_durations[i].round_ms != 0))) {
-            return vxc_error_set(
-                err, VXC_EINVAL, "%s: %" PRIu64 " needs a unit: write %" PRIu64 "s for seconds%s",
-                where, number, number, number < o->low ? "" : ", or add ms for milliseconds");
+            return vxc_error_set(err, VXC_EINVAL,
+                                 "%s: %" PRIu64 " needs a unit: write %" PRIu64
+                                 "s for seconds, or add ms, m, h or d",
+                                 where, number, number);
         }
     }
     return 0;

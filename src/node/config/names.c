@@ -23,6 +23,31 @@ enum { VXC_VARIABLES = 6 }; /* the first ones, which vxc reads */
 
 /* ---- suggestions ---- */
 
+/* A name in upper case, without separators and without a last word that only says that
+ * it is a path. */
+struct folded_name {
+    char text[VXC_EDIT_WORD_SIZE_MAX + 1];
+};
+
+static struct folded_name fold_name(const char *name)
+{
+    static const char *const path_words[] = {"DIR", "DIRECTORY", "PATH", "FILE"};
+    const char *separator = strrchr(name, strchr(name, '_') != NULL ? '_' : '-');
+    const char *end = name + strlen(name);
+    struct folded_name folded = {""};
+    size_t size = 0;
+
+    for (size_t i = 0; separator != NULL && i < sizeof path_words / sizeof path_words[0]; i++) {
+        end = strcasecmp(separator + 1, path_words[i]) == 0 ? separator : end;
+    }
+    for (; name < end && size < sizeof folded.text - 1; name++) {
+        if (isalnum((unsigned char)*name)) {
+            folded.text[size++] = (char)toupper((unsigned char)*name);
+        }
+    }
+    return folded;
+}
+
 struct name_suggestion {
     const char *word;
     const char *best; /* NULL = no candidate is close enough */
@@ -36,7 +61,7 @@ static struct name_suggestion begin_name_suggestion(const char *word)
 
 static void consider_name_candidate(struct name_suggestion *guess, const char *candidate)
 {
-    const size_t d = vxc_edit_distance(guess->word, candidate);
+    const size_t d = vxc_edit_distance(fold_name(guess->word).text, fold_name(candidate).text);
 
     if (d < guess->distance) {
         guess->distance = d;
@@ -115,31 +140,6 @@ static bool is_kubernetes_service_variable(const char *name, const char *value)
     return strstr(name, "SERVICE_HOST") != NULL || strstr(name, "SERVICE_PORT") != NULL ||
            is_kubernetes_port_variable(name) || strncmp(value, "tcp://", 6) == 0 ||
            strncmp(value, "udp://", 6) == 0;
-}
-
-/* A variable's name in upper case, without separators and without a last word that only says that
- * it is a path. */
-struct folded_name {
-    char text[VXC_EDIT_WORD_SIZE_MAX + 1];
-};
-
-static struct folded_name fold_name(const char *name)
-{
-    static const char *const path_words[] = {"_DIR", "_DIRECTORY", "_PATH", "_FILE"};
-    const char *last_word = strrchr(name, '_');
-    const char *end = name + strlen(name);
-    struct folded_name folded = {""};
-    size_t size = 0;
-
-    for (size_t i = 0; last_word != NULL && i < sizeof path_words / sizeof path_words[0]; i++) {
-        end = strcasecmp(last_word, path_words[i]) == 0 ? last_word : end;
-    }
-    for (; name < end && size < sizeof folded.text - 1; name++) {
-        if (isalnum((unsigned char)*name)) {
-            folded.text[size++] = (char)toupper((unsigned char)*name);
-        }
-    }
-    return folded;
 }
 
 /* Other programs use the prefix too, so only a near match is a misspelling. Among short words,

@@ -99,6 +99,8 @@ static void an_unknown_flag_is_rejected_with_a_suggestion(void **state)
     (void)state;
     assert_int_equal(LOAD("--prot", "1"), VXC_EINVAL);
     assert_non_null(strstr(err.text, "did you mean \"port\""));
+    assert_int_equal(LOAD("--backup-dir", "b"), VXC_EINVAL);
+    assert_non_null(strstr(err.text, "did you mean \"backup\""));
     assert_int_equal(LOAD("--entirely-different", "1"), VXC_EINVAL);
     assert_null(strstr(err.text, "did you mean"));
     assert_int_equal(LOAD("stray"), VXC_EINVAL);
