@@ -459,7 +459,7 @@ constexpr unsigned VXC_USER_SIZE_MAX = 4u * VXC_KIB; /* bytes per row: a few hun
 constexpr unsigned VXC_USER_NAME_SIZE_MAX = 253;     /* bytes; fits a DNS name from a certificate */
 /* per user, so that old tokens stay valid during a rotation */
 constexpr unsigned VXC_USER_TOKENS_MAX = 4;
-constexpr unsigned VXC_TOKEN_SECRET_SIZE = 43; /* characters: 32 random bytes in unpadded base64 */
+constexpr unsigned VXC_TOKEN_SECRET_SIZE = 43; /* characters of base64, for over 256 random bits */
 
 /* Tenant limits (src/fsm/tenants/limit.h), which stay in memory with their names. */
 /* two per user, and one namespace each */

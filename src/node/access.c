@@ -1,5 +1,6 @@
 #include "node/access.h"
 
+#include "base/text/base64.h"
 #include "base/text/endpoint.h"
 #include "fsm/tenants/user.h"
 #include "node/node_internal.h"
@@ -20,15 +21,11 @@ bool vxc_node_checks_accounts(const struct vxc_node *n)
 
 static void generate_token(struct vxc_node *n)
 {
-    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
     char *secret = stpcpy(n->access.token, VXC_LOCAL_TOKEN_NAME);
-    uint8_t random[VXC_TOKEN_SECRET_SIZE];
 
-    n->clock->random(n->clock->data, random, sizeof random);
-    for (size_t i = 0; i < sizeof random; i++) {
-        secret[i] = digits[random[i] % (sizeof digits - 1)];
-    }
-    secret[sizeof random] = '\0';
+    n->clock->random(n->clock->data, secret, VXC_TOKEN_SECRET_SIZE);
+    vxc_base64_spell_random(secret, VXC_TOKEN_SECRET_SIZE);
+    secret[VXC_TOKEN_SECRET_SIZE] = '\0';
 }
 
 int vxc_node_open_local_token(struct vxc_node *n, struct vxc_error *err)

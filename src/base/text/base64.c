@@ -57,3 +57,12 @@ int vxc_base64_decode(struct vxc_slice text, struct vxc_buffer *out)
     }
     return VXC_OK;
 }
+
+void vxc_base64_spell_random(char *bytes, size_t size)
+{
+    static const char safe[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+
+    for (size_t i = 0; i < size; i++) {
+        bytes[i] = safe[(unsigned char)bytes[i] % (sizeof safe - 1)];
+    }
+}

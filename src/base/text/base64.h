@@ -10,4 +10,7 @@
 /* Appends the decoded bytes. 0, VXC_EINVAL or VXC_ENOMEM. */
 [[nodiscard]] int vxc_base64_decode(struct vxc_slice text, struct vxc_buffer *out);
 
+/* Replaces each random byte with a digit of the URL-safe alphabet (section 5). */
+void vxc_base64_spell_random(char *bytes, size_t size);
+
 #endif

@@ -1,6 +1,7 @@
 #include "tools/vxc/user/token.h"
 
 #include "base/limits.h"
+#include "base/text/base64.h"
 #include "client/auth/token_file.h"
 #include "storage/disk/disk.h"
 #include "storage/snapshot/destination.h"
@@ -17,10 +18,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum {
-    SECRET_SIZE = 32,
-    PADDING_SIZE_MAX = 16, /* bytes around a token: a byte order mark and white space */
-};
+enum { PADDING_SIZE_MAX = 16 }; /* bytes around a token: a byte order mark and white space */
 
 /* ---- the existing file ---- */
 
@@ -94,27 +92,6 @@ int vxc_token_init(struct vxc_token *token, const char *user, const char *path,
 
 /* ---- writing FILE.part ---- */
 
-/* Generates a random secret in URL-safe base64, without padding. */
-[[nodiscard]] static int make_secret(struct vxc_buffer *text)
-{
-    uint8_t secret[SECRET_SIZE];
-    int rv;
-
-    if (getrandom(secret, sizeof secret, 0) != (ssize_t)sizeof secret) {
-        return VXC_EIO;
-    }
-    rv = vxc_base64_encode(text, vxc_slice(secret, sizeof secret));
-    OPENSSL_cleanse(secret, sizeof secret);
-    if (rv != 0) {
-        return rv;
-    }
-    text->size = VXC_TOKEN_SECRET_SIZE;
-    for (size_t i = 0; i < text->size; i++) {
-        text->data[i] = text->data[i] == '+' ? '-' : text->data[i] == '/' ? '_' : text->data[i];
-    }
-    return 0;
-}
-
 /* Returns 0 or an errno value, as does write_and_sync_token(). */
 [[nodiscard]] static int sync_directory(const struct vxc_token *token)
 {
@@ -183,19 +160,16 @@ static void copy_owner_and_group_access(const struct vxc_token *token, int fd)
 
 int vxc_token_write(struct vxc_token *token, struct vxc_error *err)
 {
-    struct vxc_buffer secret = {0};
-    int rv = make_secret(&secret);
+    char secret[VXC_TOKEN_SECRET_SIZE];
+    int rv;
 
-    if (rv != 0) {
-        rv = vxc_error_set(err, rv, "cannot generate a random token: %s", vxc_strerror(rv));
-    } else {
-        vxc_sha256(vxc_buffer_slice(&secret), token->hash);
-        rv = create_part_file(token, vxc_buffer_slice(&secret), err);
+    if (getrandom(secret, sizeof secret, 0) != (ssize_t)sizeof secret) {
+        return vxc_error_set(err, VXC_EIO, "cannot generate a random token: %s", strerror(errno));
     }
-    if (secret.data != NULL) {
-        OPENSSL_cleanse(secret.data, secret.size);
-    }
-    vxc_buffer_free(&secret);
+    vxc_base64_spell_random(secret, sizeof secret);
+    vxc_sha256(vxc_slice(secret, sizeof secret), token->hash);
+    rv = create_part_file(token, vxc_slice(secret, sizeof secret), err);
+    OPENSSL_cleanse(secret, sizeof secret);
     return rv;
 }
 
