@@ -116,7 +116,7 @@ public final class TestCluster {
         JsonObject config = settings.annotated();
         settings.customize(index, options, config);
         customizer.customize(index, options, config);
-        Proxy network = new Proxy(server::endpoint);
+        Proxy network = server.newNetwork();
         try {
             return new TestNode(this, index, network, options,
                     settings.isolate(config, network.endpoint(), server.tokenFile()));
@@ -141,7 +141,7 @@ public final class TestCluster {
                 throw new IllegalStateException("cannot return the settings of a cluster whose test has ended");
             }
             if (ownNetwork == null) {
-                ownNetwork = new Proxy(server::endpoint);
+                ownNetwork = server.newNetwork();
             }
             return settings.isolate(settings.annotated(), ownNetwork.endpoint(), server.tokenFile());
         }

@@ -2,6 +2,7 @@ package io.bop.vxc.junit5;
 
 import io.bop.vxc.SessionInfo;
 import io.bop.vxc.VxcClient;
+import io.bop.vxc.testing.Proxy;
 import io.bop.vxc.vertx.config.PrivateServer;
 import io.vertx.core.json.JsonObject;
 import java.nio.file.Path;
@@ -27,6 +28,14 @@ final class TestServer {
     /** Returns "host:port", or null while the server is not running. Thread-safe. */
     String endpoint() {
         return process.endpoint();
+    }
+
+    /**
+     * Returns a new proxy to this server. A server without a token trusts the proxy's account, so the proxy must
+     * refuse the other accounts itself.
+     */
+    Proxy newNetwork() {
+        return new Proxy(this::endpoint, tokenFile() == null ? LocalAccounts::isTrusted : client -> true);
     }
 
     /** Returns null if the server needs no token. */

@@ -11,6 +11,7 @@ import java.net.Socket;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import javax.net.ServerSocketFactory;
 
@@ -41,6 +42,7 @@ public final class Proxy implements AutoCloseable {
     }
 
     private final Supplier<String> target;
+    private final Predicate<Socket> admits;
     private final Cut cut;
     private final ServerSocket listener;
     private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
@@ -56,7 +58,7 @@ public final class Proxy implements AutoCloseable {
 
     /** The same with sockets of a kind: those of an SSLContext speak TLS with clients alone. */
     public Proxy(ServerSocketFactory sockets, int port, String targetEndpoint, Cut cut) {
-        this(sockets, port, () -> targetEndpoint, cut);
+        this(sockets, port, () -> targetEndpoint, client -> true, cut);
     }
 
     /**
@@ -65,11 +67,17 @@ public final class Proxy implements AutoCloseable {
      * @param target returns "host:port" for each new connection, or {@code null} to close it
      */
     public Proxy(Supplier<String> target) {
-        this(ServerSocketFactory.getDefault(), 0, target, Cut.NEVER);
+        this(target, client -> true);
     }
 
-    private Proxy(ServerSocketFactory sockets, int port, Supplier<String> target, Cut cut) {
+    /** Like {@link #Proxy(Supplier)}, but closes each connection that {@code admits} rejects. */
+    public Proxy(Supplier<String> target, Predicate<Socket> admits) {
+        this(ServerSocketFactory.getDefault(), 0, target, admits, Cut.NEVER);
+    }
+
+    private Proxy(ServerSocketFactory sockets, int port, Supplier<String> target, Predicate<Socket> admits, Cut cut) {
         this.target = target;
+        this.admits = admits;
         this.cut = cut;
         try {
             listener = sockets.createServerSocket(port, 0, InetAddress.getByName("127.0.0.1"));
@@ -147,7 +155,7 @@ public final class Proxy implements AutoCloseable {
     }
 
     private void connect(Socket client) {
-        String endpoint = awaitPassage() ? target.get() : null;
+        String endpoint = admits.test(client) && awaitPassage() ? target.get() : null;
         if (endpoint == null) {
             end(client);
             return;
