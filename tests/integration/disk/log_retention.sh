@@ -118,7 +118,7 @@ mount_disk small 4m
 node_start "$work/alone"
 python3 -c 'import random, sys; sys.stdout.buffer.write(random.Random(1).randbytes(1100000))' | vxc map put m k -
 node_stop
-node_start "$work/alone" --backup "$work/small" --backup-every 1s --backup-keep-min 2
+node_start "$work/alone" --backup "$work/small" --backup-every 1s
 soon 'backups continue in a full directory' '.backup | .made_total >= 5 and .failed_total == 0'
 check 'the removal is logged' grep ' backups_thinned .*files=1 ' "$node_log"
 soon 'a finding warns of it' 'any(.findings[]; .name == "backup_space")'

@@ -185,12 +185,12 @@ mount -t tmpfs -o size=5m none "$small"
 node_start "$work/filler"
 head -c 1400000 "$work/in.jsonl" | vxc map put m k -
 node_stop
-node_start "$work/filler" --backup "$small" --backup-every 1s
+node_start "$work/filler" --backup "$small" --backup-every 1s --backup-keep-min 0
 check 'backups fail when those that are to be kept fill the directory' wait_until "$hang_seconds" fails 1
 node_stop
 count=$(backups "$small" | wc -l)
 last=$(backups "$small" | tail -n 1)
-node_start "$work/filler" --backup "$small" --backup-every 1s --backup-keep "$count"
+node_start "$work/filler" --backup "$small" --backup-every 1s --backup-keep-min 0 --backup-keep "$count"
 has_newer() { [[ $(backups "$small" | tail -n 1) > $last ]]; }
 check 'they continue if exactly that many are kept' wait_until "$hang_seconds" has_newer
 node_stop
