@@ -245,6 +245,11 @@ for id in 5 4 3 2 1; do
     list+=${list:+,}$id=node-$id:${member_ports[$id]}
     [ "$id" -gt 3 ] || VERTX_CLUSTER_ENDPOINTS+=${VERTX_CLUSTER_ENDPOINTS:+,}10.7.0.1:${member_ports[$id]}
 done
+echo '10.7.0.1 node-1 node-2 node-3 node-4 node-5' >"$work/hosts"
+for id in 1 2 3 4 5; do again "$id" --initial-cluster "$list"; done
+check 'five are known by names' eventually vxc map put m k founded
+stop 1 2 3 4 5
+rm -f "$work"/[123]/peers # with the numbers that they have learned
 echo '10.7.0.1 node-1 node-2 node-3' >"$work/hosts"
 for id in 1 2 3; do again "$id" --initial-cluster "$list"; done
 check 'names that nobody tells delay no other member' eventually vxc map put m k v
