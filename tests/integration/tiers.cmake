@@ -167,7 +167,7 @@ vxc_script(node/findings_live)
 vxc_script(node/operations)
 # Long fault scenarios and sweeps.
 vxc_script(cluster/cluster_address)
-vxc_script(cluster/discover_names)
+vxc_script(cluster/discover_names SERIAL) # 210 handshakes per round, which a crypto policy can make slow
 vxc_script(disk/damage SOAK DAMAGE_CASES=40)
 vxc_script(disk/import_full)
 vxc_script(disk/room_comes_back)
