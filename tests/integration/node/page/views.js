@@ -247,7 +247,7 @@ async function refresh(page, primary) {
         equal(await rowCount(page, "map-keys"), 49);
     });
     await check("the keys of a namespace that was removed disappear", async () => {
-        vxcAt(primary)(["", "namespace", "remove", "fresh", "--yes"]);
+        execFileSync("vxc", ["-q", "-e", `127.0.0.1:${primary.port}`, "namespace", "remove", "fresh", "--yes"]);
         await page.getByText("this namespace does not exist").waitFor();
         equal(await rowCount(page, "map-keys"), 0);
         await visit(page, "#/");
