@@ -91,6 +91,13 @@ check() {
 user() { # COMMAND: as an ordinary user, elsewhere than the data
     su nobody -s /bin/sh -c "cd / && $1"
 }
+add_user() { # GRANT: the ordinary user gets a token, as the manual describes
+    rm -f /tmp/user.token
+    vxc user add ordinary --grant "$1" --token-out /tmp/user.token && chown nobody /tmp/user.token
+}
+user_vxc() { # ARGUMENTS
+    user "vxc --token-file /tmp/user.token $1"
+}
 says() { # TEXT COMMAND…
     text=$1
     shift
@@ -131,15 +138,17 @@ left() { # what is there, but for what dpkg and apt write of themselves
 }
 left >/tmp/before
 check 'installed, beside an init that is not systemd' apt-get install -y /older/*.deb
-check 'an ordinary user finds the node' user 'vxc status'
-check 'and uses it' user 'vxc map put fruit apple red'
+check 'an ordinary user is told to get a token' says 'vxc user add' user 'vxc map get fruit apple'
+check 'root gives one' add_user write:
+check 'with which the user finds the node' user_vxc status
+check 'and uses it' user_vxc 'map put fruit apple red'
 check 'its data are for nobody else' not user 'ls /var/lib/vertx-cluster'
 check 'the account has no rights but its own' says vertx-cluster ps -o user:20= -C vxcd
 older=$(pgrep -x vxcd)
 check 'one node runs' test "$older" -gt 1
 check 'upgraded' apt-get install -y /packages/*.deb
 check 'the node of the release before has ended' not kill -0 "$older"
-check 'the data are there' says red user 'vxc map get fruit apple'
+check 'the data are there' says red user_vxc 'map get fruit apple'
 check 'the new release runs' pgrep -x vxcd
 check 'the service restarts' service vertx-cluster restart
 check 'and says that it runs' service vertx-cluster status
@@ -158,7 +167,7 @@ check 'removed' apt-get remove -y vertx-cluster
 check 'nothing runs any more' not pgrep -x vxcd
 check 'the data stay' test -d /var/lib/vertx-cluster/state
 check 'installed again' apt-get install -y /packages/*.deb
-check 'with the same data' says red user 'vxc map get fruit apple'
+check 'with the same data' says red user_vxc 'map get fruit apple'
 check 'the log has no failed notification' not grep manager_not_told /var/log/vertx-cluster/vxcd.log
 check 'purged' apt-get purge -y vertx-cluster libvxc1 libvxc-dev vertx-cluster-doc
 left >/tmp/after
@@ -201,10 +210,11 @@ check 'installed under systemd' sh -c 'apt-get install ./packages/*.deb && vxc s
 check 'the service is ready' systemctl is-active vertx-cluster
 check 'and will be after a boot' systemctl is-enabled vertx-cluster
 check 'systemctl status says its role' says 'primary, node 1 of 1' systemctl status vertx-cluster
-check 'an ordinary user writes' user 'vxc map put fruit pear green'
+check 'an ordinary user becomes an operator' add_user operator
+check 'and writes' user_vxc 'map put fruit pear green'
 check 'the restrictions of the unit are in force' grep -q '^Seccomp:.2' "/proc/$(property MainPID)/status"
 check 'its log is written through io_uring all the same' says '"io":"io_uring"' vxc status -o json
-check 'a snapshot can be saved' user 'vxc snapshot save /tmp/s.snap'
+check 'a snapshot can be saved' user_vxc 'snapshot save /tmp/s.snap'
 check 'reloaded' systemctl reload vertx-cluster
 mkdir -p /etc/systemd/system/vertx-cluster.service.d
 printf '[Service]\nWatchdogSec=2s\n' >/etc/systemd/system/vertx-cluster.service.d/test.conf
@@ -214,7 +224,7 @@ hanging=$(property MainPID)
 [ "$hanging" -gt 1 ] && kill -STOP "$hanging"
 check 'a node that hangs is started anew' is_new "$hanging"
 check 'because the watchdog was not fed' says 'Watchdog timeout' journalctl --no-pager -u vertx-cluster
-check 'with its data' says green user 'vxc map get fruit pear'
+check 'with its data' says green user_vxc 'map get fruit pear'
 printf '[Service]\nReadWritePaths=-/srv/backups\n' >/etc/systemd/system/vertx-cluster.service.d/test.conf
 systemctl daemon-reload
 sed -i 's/^#backup /backup /' /etc/vertx-cluster/vxcd.conf
@@ -250,7 +260,8 @@ check 'the watchdog does not kill it' test "$(property MainPID)" = "$waiting"
 check 'it stops' systemctl stop vertx-cluster
 check 'without a failure' says success property Result
 check 'and starts' systemctl start vertx-cluster
-vxcd --config /etc/vertx-cluster/vxcd.conf --data /tmp/second --port 7410 --admin 127.0.0.1:7412 >/tmp/second.log 2>&1 &
+setpriv --reuid vertx-cluster --regid vertx-cluster --clear-groups vxcd --config /etc/vertx-cluster/vxcd.conf \
+    --data /tmp/second --port 7410 --admin 127.0.0.1:7412 >/tmp/second.log 2>&1 &
 check 'the second machine completes the cluster' eventually vxc map put fruit plum blue
 check 'and the status follows' eventually says 'node 1 of 2' property StatusText
 kill $!
