@@ -170,6 +170,7 @@ agrees_to() { # ADDRESS OPTION…
     OPENSSL_CONF=/dev/null openssl s_client -brief -connect "$@" </dev/null 2>&1 | grep -q '^Ciphersuite'
 }
 
+# bats test_tags=policy
 @test "every port and vxc follow the crypto policy of the host" {
     local port admin node
     policy strict.cnf 'Groups = P-384' 'Ciphersuites = TLS_AES_256_GCM_SHA384'
@@ -191,6 +192,7 @@ agrees_to() { # ADDRESS OPTION…
     wait "$node"
 }
 
+# bats test_tags=policy
 @test "a policy that rules out TLS 1.3 or the certificate is named at startup" {
     policy old.cnf 'MaxProtocol = TLSv1.2'
     OPENSSL_CONF=$PWD/old.cnf exits 2 vxcd --data never
