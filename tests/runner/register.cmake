@@ -17,20 +17,19 @@
 #   FIXTURE           COMPUTES something for the tests that require it, and belongs to no tier
 #   SINGLE_CASE       reports by its exit status alone
 #   IN_MEMORY         TMPDIR is on tmpfs if possible; the asan, soak and search variants always use the disk
-#   SANITIZE preset…  adds the variant <preset>.NAME: asan to the sanitizers tier, tsan to the full tier
-#   LONG              the asan variant is in the full tier too: for large states and long sweeps
+#   SANITIZE preset…  adds the variant <preset>.NAME to the full tier
 #   SOAK name=value…  adds soak.NAME with these variables, if there are any, and search.NAME, which has random seeds
 #   UNSEEDED          omits search.NAME
 #
 # A test's labels are "tier:<tier>", its name and each prefix of the name that ends before a dot.
 function(vxc_add_test NAME)
-    cmake_parse_arguments(T "SERIAL;FIXTURE;SINGLE_CASE;IN_MEMORY;COMPUTES;LONG;UNSEEDED"
+    cmake_parse_arguments(T "SERIAL;FIXTURE;SINGLE_CASE;IN_MEMORY;COMPUTES;UNSEEDED"
         "TIER;PRESET;TIMEOUT;COST;SLOTS" "COMMAND;LOCK;REQUIRES;ENV;SANITIZE;SOAK"
         TIER default TIMEOUT 900 COST 1 SLOTS 1 ${ARGN})
     if(T_UNPARSED_ARGUMENTS)
         message(FATAL_ERROR "test ${NAME}: unknown arguments: ${T_UNPARSED_ARGUMENTS}")
     endif()
-    set(tiers default lint sanitizers extended java system compatibility full packaging soak search limits coverage)
+    set(tiers default lint extended java system compatibility full packaging soak search limits coverage)
     if(NOT T_TIER IN_LIST tiers)
         message(FATAL_ERROR "test ${NAME}: unknown tier '${T_TIER}'; see tools/test --help")
     endif()
@@ -39,14 +38,9 @@ function(vxc_add_test NAME)
     endif()
     vxc_reject_pinned_seed(${NAME} "${T_COMMAND};${T_ENV}")
     vxc_register_test(${NAME} ${T_TIER} "${T_PRESET}")
-    if(asan IN_LIST T_SANITIZE AND T_LONG)
-        vxc_register_test(asan.${NAME} full asan)
-    elseif(asan IN_LIST T_SANITIZE)
-        vxc_register_test(asan.${NAME} sanitizers asan)
-    endif()
-    if(tsan IN_LIST T_SANITIZE)
-        vxc_register_test(tsan.${NAME} full tsan)
-    endif()
+    foreach(preset ${T_SANITIZE})
+        vxc_register_test(${preset}.${NAME} full ${preset})
+    endforeach()
     list(APPEND T_ENV ${T_SOAK})
     set(T_TIMEOUT 3600)
     if(T_SOAK)

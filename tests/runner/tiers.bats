@@ -17,7 +17,7 @@ cmake_minimum_required(VERSION 4.4)
 project(example NONE)
 enable_testing()
 include(tests/runner/register.cmake)
-foreach(tier default lint sanitizers extended java system compatibility)
+foreach(tier default lint extended java system compatibility)
     vxc_add_test(${tier}.first TIER ${tier} COST 9 COMMAND sh tests/case ${tier})
 endforeach()
 vxc_add_test(compiler TIER extended COMPUTES COMMAND sh tests/case compiler)
@@ -70,9 +70,9 @@ runs() {
     runs .ci/run
     [[ $ran = default*last* ]]
     runs .ci/run
-    [[ $ran = *last* && $ran != *default* && ${lines[-1]} = '11 passed, 0 failed' ]]
+    [[ $ran = *last* && $ran != *default* && ${lines[-1]} = '10 passed, 0 failed' ]]
     runs .ci/run
-    [ "$(wc -l <ran)" -eq 9 ]
+    [ "$(wc -l <ran)" -eq 8 ]
 }
 
 @test "a test that needs root is refused before the build" {
@@ -85,8 +85,8 @@ runs() {
     [ "$ran: $status" = 'full: 0' ]
 }
 
-@test "only the sanitized variant of a long test leaves the gate" {
-    echo 'vxc_add_test(unit LONG SANITIZE asan COMMAND true)' >>CMakeLists.txt
+@test "only the sanitized variant of a test leaves the gate" {
+    echo 'vxc_add_test(unit SANITIZE asan COMMAND true)' >>CMakeLists.txt
     runs tools/test --list unit asan
     [[ $output = *'default unit'* && $output = *'full asan.unit'* ]]
 }

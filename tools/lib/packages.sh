@@ -31,11 +31,11 @@ packages_image='umoci skopeo jq'
 packages_java='procps python3-venv'
 # The compiler of the portable node, from its makers' Python package: Debian has none.
 zig=ziglang==0.17.1
+packages_sanitizers='libclang-rt-CLANG-dev'
 
 # The test tiers. Each also gets the groups build and default.
 packages_default='libcmocka-dev bats jq python3 openssl'
 packages_lint="clang-22 clang-format-22 clang-tidy-22 shellcheck python3-venv $packages_java"
-packages_sanitizers='libclang-rt-CLANG-dev'
 packages_extended='curl strace less shellcheck zsh fish'
 packages_system="curl rclone procps iproute2 mount e2fsprogs btrfs-progs xfsprogs strace $packages_sanitizers
     $packages_java"

@@ -15,8 +15,8 @@ vxc_test(cluster secret LINK vxc_cluster)
 foreach(name accept capacity dial input start)
     vxc_test(cluster cluster_${name} COST 10 SOURCES cluster_fixture.c ${CALLER} LINK vxc_node Threads::Threads)
 endforeach()
-vxc_test(cluster snapshot/fetch LONG LINK vxc_cluster -Wl,--wrap=vxc_disk_trickle_writeback)
-vxc_test(cluster snapshot/sender LONG SOURCES ../node/embedded_fixture.c
+vxc_test(cluster snapshot/fetch LINK vxc_cluster -Wl,--wrap=vxc_disk_trickle_writeback)
+vxc_test(cluster snapshot/sender SOURCES ../node/embedded_fixture.c
     LINK vxc_node Threads::Threads -Wl,--wrap=vxc_log_bytes_after
     -Wl,--wrap=vxc_replica_is_remote_standby,--wrap=vxc_replica_is_low_on_space
     -Wl,--wrap=vxc_replica_members,--wrap=vxc_replica_member_is_redundant,--wrap=vxc_fsm_work_done

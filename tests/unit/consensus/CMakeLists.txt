@@ -11,7 +11,7 @@ vxc_test(consensus replica/election SOURCES cluster.c world.c LINK vxc_consensus
 vxc_test(consensus disk/hang SOURCES cluster.c world.c LINK vxc_consensus
     -Wl,--wrap=vxc_log_durable_index -Wl,--wrap=vxc_log_is_out_of_space)
 vxc_test(consensus engine SOURCES ${FAILING_HEAP} LINK vxc_consensus)
-vxc_test(consensus replica/expiry LONG SOURCES cluster.c world.c LINK vxc_consensus
+vxc_test(consensus replica/expiry SOURCES cluster.c world.c LINK vxc_consensus
     -Wl,--wrap=vxc_store_collect_finished_commit -Wl,--wrap=vxc_store_stats)
 vxc_test(consensus replica/distant SOURCES cluster.c world.c LINK vxc_consensus)
 vxc_test(consensus policy/admission LINK vxc_consensus)
@@ -24,20 +24,20 @@ vxc_test(consensus replica/migration SOURCES cluster.c world.c LINK vxc_consensu
 vxc_test(consensus policy/migration LINK vxc_consensus)
 vxc_test(consensus policy/placement LINK vxc_consensus)
 vxc_test(consensus replication/proposal LINK vxc_consensus)
-vxc_test(consensus replica/sites/remote LONG SOURCES cluster.c world.c LINK vxc_consensus -Wl,--wrap=vxc_store_space)
+vxc_test(consensus replica/sites/remote SOURCES cluster.c world.c LINK vxc_consensus -Wl,--wrap=vxc_store_space)
 vxc_test(consensus replica/resend SOURCES cluster.c world.c LINK vxc_consensus
     -Wl,--wrap=vxc_log_append -Wl,--wrap=vxc_log_memory_bytes -Wl,--wrap=vxc_store_space
     -Wl,--wrap=vxc_replica_receive)
 vxc_test(consensus replica/sites/switchover SOURCES cluster.c sites.c unwritable.c world.c LINK vxc_consensus
     ${UNWRITABLE})
-vxc_test(consensus replica/sites/failover LONG SOURCES cluster.c sites.c unwritable.c world.c LINK vxc_consensus
+vxc_test(consensus replica/sites/failover SOURCES cluster.c sites.c unwritable.c world.c LINK vxc_consensus
     ${UNWRITABLE}
     -Wl,--wrap=vxc_log_append -Wl,--wrap=vxc_replica_store_vote)
 vxc_test(consensus replica/space SOURCES cluster.c world.c LINK vxc_consensus -Wl,--wrap=vxc_store_space
     -Wl,--wrap=vxc_store_stats -Wl,--wrap=vxc_store_collect_finished_commit)
 vxc_test(consensus policy/space LINK vxc_consensus)
 vxc_test(consensus policy/stamp LINK vxc_consensus)
-vxc_test(consensus replica/time LONG SOURCES cluster.c world.c LINK vxc_consensus -Wl,--wrap=vxc_log_space)
+vxc_test(consensus replica/time SOURCES cluster.c world.c LINK vxc_consensus -Wl,--wrap=vxc_log_space)
 vxc_test(consensus replica/topology SOURCES cluster.c world.c LINK vxc_consensus)
 vxc_test(consensus disk/state_stall SOURCES cluster.c world.c LINK vxc_consensus
     -Wl,--wrap=vxc_store_collect_finished_commit)
