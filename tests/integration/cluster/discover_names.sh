@@ -105,7 +105,7 @@ printf '10.7.2.%s app%s\n' 1 1 2 2 3 3 >"$work/hosts"
 for label in 1 3; do start $label --discover app1,app2,app3; done
 # shellcheck disable=SC2016 # expanded by the inner shell
 unshare --mount sh -c 'mount --bind "$0" /etc/hosts && exec "$@"' "$work/own-hosts" \
-    vxcd --data "$work/2" --host 10.7.2.2 "${options[@]}" --discover app1,app2,app3 >"$work/2.log" 2>&1 &
+    vxcd --data "$work/2" --host 10.7.2.2 "${options[@]:2}" --discover app1,app2,app3 >"$work/2.log" 2>&1 &
 pids[2]=$!
 check 'loopback addresses of a name do not hold up the founders' has_members '1 2 3' 3 0
 kill_all
