@@ -81,6 +81,7 @@ crash 9
 at '1 2 3' member remove "$(at '1 2 3' member list -o json | jq 'map(.id) | max')" --yes
 wipe 9
 
+hang_seconds=$((4 * hang_seconds)) # the handshakes of 17 nodes share this machine's processors
 publish 1 2 3
 for label in $(seq 5 17); do start "$label"; done
 limit_is_reported() { grep -q 'limit of 16 members' "$work"/*.log; }
