@@ -31,7 +31,7 @@
  * other if there is none. Tests override these to build a future version. */
 #ifndef VXC_PEER_VERSION_MIN
 #define VXC_PEER_VERSION_MIN 8          /* the version of release 0.5.0 */
-constexpr int VXC_PEER_VERSION_MAX = 8; /* see vxc_format_peer_version() */
+constexpr int VXC_PEER_VERSION_MAX = 9; /* see vxc_format_peer_version() */
 #endif
 
 enum {

@@ -25,8 +25,8 @@
 enum {
     VXC_FORMAT_INITIAL = 1,    /* of an empty state, until its first entry migrates it */
     VXC_FORMAT_SERVED_MIN = 7, /* older formats are only replayed (old_formats/formats.h) */
-    VXC_FORMAT_LATEST = 7,
-    VXC_FORMAT_LATEST_PEER_VERSION = 8, /* peer protocol of members with the latest format */
+    VXC_FORMAT_LATEST = 8,
+    VXC_FORMAT_LATEST_PEER_VERSION = 9, /* peer protocol of members with the latest format */
 };
 
 enum vxc_command_flags : uint64_t {
