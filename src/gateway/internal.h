@@ -614,10 +614,7 @@ void vxc_read_round_update_spacing(struct vxc_caller *caller, const struct vxc_f
 void vxc_read_rounds_refuse_up_to(struct vxc_gateway *gateway, uint64_t round, int code);
 /* True while earlier writes must be stored first, or the primary role is about to be
  * transferred. */
-bool vxc_write_must_wait(const struct vxc_gateway *g, enum vxc_write_class write_class,
-                         uint64_t size);
-/* Schedules the waiting connections to resume after the next log entry is applied. */
-void vxc_gateway_resume_after_next_entry(struct vxc_gateway *g);
+bool vxc_write_must_wait(const struct vxc_gateway *g, const struct vxc_held_write *write);
 /* Resumes the reads that yielded, and the writes that need not wait any longer. */
 void vxc_gateway_resume_at_turn_end(struct vxc_gateway *g);
 

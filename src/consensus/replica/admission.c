@@ -233,6 +233,18 @@ static struct vxc_admission_request make_request(const struct vxc_replica *repli
     };
 }
 
+/* Near the quota the exact growth counts, so that a value can still be replaced. */
+static void use_exact_growth_near_quota(struct vxc_replica *replica,
+                                        const struct vxc_admission_facts *facts,
+                                        const struct vxc_command *command,
+                                        struct vxc_admission_request *request)
+{
+    if (request->quota_bytes != 0 &&
+        facts->quota_in_flight + request->quota_bytes > facts->quota_left) {
+        request->quota_bytes = vxc_fsm_quota_growth(replica->options.fsm, command);
+    }
+}
+
 /* A period of waiting is counted once, however many writes wait and however often they are
  * retried. */
 void vxc_replica_record_write_wait(struct vxc_replica *replica, enum vxc_admission decision)
@@ -273,11 +285,7 @@ enum vxc_admission vxc_replica_admit(struct vxc_replica *replica, const struct v
     if (command->op != VXC_OP_TRANSACTION) {
         request.state_bytes -= command->expect.size; /* the expected value is only compared */
     }
-    /* Near the quota the exact growth counts, so that a value can still be replaced. */
-    if (request.quota_bytes != 0 &&
-        facts.quota_in_flight + request.quota_bytes > facts.quota_left) {
-        request.quota_bytes = vxc_fsm_quota_growth(replica->options.fsm, command);
-    }
+    use_exact_growth_near_quota(replica, &facts, command, &request);
     decision = vxc_admission_decide(&facts, &request);
     if (decision != VXC_ACCEPT && vxc_fsm_is_retry(replica->options.fsm, command)) {
         /* a retry adds nothing to the state */
@@ -299,14 +307,20 @@ enum vxc_admission vxc_replica_admit(struct vxc_replica *replica, const struct v
     return decision;
 }
 
-bool vxc_replica_write_must_wait(struct vxc_replica *replica, enum vxc_write_class write_class,
-                                 uint64_t size)
+bool vxc_replica_write_must_wait(struct vxc_replica *replica, const struct vxc_held_write *write)
 {
     const struct vxc_admission_facts facts = collect_facts(replica);
-    const struct vxc_admission_request request = make_request(replica, write_class, size);
-    const enum vxc_admission decision =
+    struct vxc_admission_request request = make_request(replica, write->write_class, write->size);
+
+    if (write->command != NULL && replica->ready && !VXC_PLANTED(fitting_write_waits_for_quota)) {
+        use_exact_growth_near_quota(replica, &facts, write->command, &request);
+    }
+    enum vxc_admission decision =
         wait_if_handover_expected(replica, vxc_admission_decide(&facts, &request));
 
+    if (decision == VXC_REJECT_QUOTA && write->follows_writes) {
+        decision = VXC_WAIT_QUOTA;
+    }
     if (!replica->ready || !vxc_admission_is_wait(decision)) {
         return false;
     }

@@ -360,10 +360,17 @@ uint64_t vxc_replica_queue_bytes(const struct vxc_replica *replica);
 /* Call in every turn in which writes wait for queue space. */
 void vxc_replica_record_write_queue_wait(struct vxc_replica *replica);
 
+/* A write that a client has sent, before it is proposed. */
+struct vxc_held_write {
+    enum vxc_write_class write_class;
+    uint64_t size;                     /* bytes */
+    const struct vxc_command *command; /* NULL = assume that all of `size` is growth */
+    bool follows_writes; /* earlier writes of its client, which may free space, are in flight */
+};
+
 /* Whether admission delays such a write, so that propose() would return VXC_EBUSY. Call in every
  * turn while the write is held, which speeds up the awaited work. */
-bool vxc_replica_write_must_wait(struct vxc_replica *replica, enum vxc_write_class write_class,
-                                 uint64_t size);
+bool vxc_replica_write_must_wait(struct vxc_replica *replica, const struct vxc_held_write *write);
 
 /* The decision for a write that adds `size` bytes, without recording it. VXC_ACCEPT unless this is
  * a ready primary. */

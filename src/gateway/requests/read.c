@@ -191,8 +191,8 @@ bool vxc_read_may_execute(struct vxc_caller *caller, uint16_t kind, struct vxc_s
         readiness =
             read_may_exceed_one_turn(g, kind) ? prepare_long_read(caller, kind, payload) : READY;
     }
-    if (readiness == NEXT_ENTRY) {
-        vxc_gateway_resume_after_next_entry(g);
+    if (readiness == NEXT_ENTRY && g->rounds.held_index == 0) {
+        g->rounds.held_index = vxc_gateway_applied_index(g) + 1;
     }
     g->rounds.yielded |= readiness == NEXT_TURN;
     return readiness == READY;
@@ -428,13 +428,6 @@ static void resume_waiting_callers(struct vxc_gateway *g)
     }
 }
 
-void vxc_gateway_resume_after_next_entry(struct vxc_gateway *g)
-{
-    if (g->rounds.held_index == 0) {
-        g->rounds.held_index = vxc_gateway_applied_index(g) + 1;
-    }
-}
-
 void vxc_gateway_resume_at_turn_end(struct vxc_gateway *g)
 {
     g->rounds.work = 0;
@@ -447,7 +440,9 @@ void vxc_gateway_resume_at_turn_end(struct vxc_gateway *g)
     for (enum vxc_write_class write_class = 0; write_class < VXC_WRITE_CLASSES; write_class++) {
         uint64_t *held_size = &g->rounds.held_write_sizes[write_class];
 
-        if (*held_size != 0 && !vxc_write_must_wait(g, write_class, *held_size - 1)) {
+        if (*held_size != 0 &&
+            !vxc_write_must_wait(
+                g, &(struct vxc_held_write){.write_class = write_class, .size = *held_size - 1})) {
             *held_size = 0;
             g->rounds.yielded = true;
         }

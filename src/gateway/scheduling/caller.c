@@ -18,7 +18,6 @@
 #include "base/memory.h"
 #include "base/minmax.h"
 #include "base/planted.h"
-#include "fsm/expiry/reclaim.h"
 #include "gateway/internal.h"
 
 #include <stddef.h>
@@ -285,28 +284,15 @@ static bool execute_reads_early(struct vxc_pending_request *r)
     return true;
 }
 
-bool vxc_write_must_wait(const struct vxc_gateway *g, enum vxc_write_class write_class,
-                         uint64_t size)
+bool vxc_write_must_wait(const struct vxc_gateway *g, const struct vxc_held_write *write)
 {
     return vxc_gateway_has_replica(g) &&
            (vxc_replica_is_preparing_site_transfer(g->options.replica) ||
-            vxc_replica_write_must_wait(g->options.replica, write_class, size));
-}
-
-static bool write_awaits_marked_row_deletion(const struct vxc_caller *caller, uint16_t kind,
-                                             uint64_t size)
-{
-    const struct vxc_gateway *g = caller->gateway;
-
-    return vxc_gateway_has_replica(g) &&
-           vxc_fsm_write_awaits_reclaim(g->options.fsm,
-                                        kind < VXC_KIND_ERROR_REPLY ? 0 : caller->namespace_id,
-                                        caller->bytes + size) &&
-           vxc_replica_can_make_progress(g->options.replica) && !VXC_PLANTED(limit_ignores_marks);
+            vxc_replica_write_must_wait(g->options.replica, write));
 }
 
 /* False if the write must be retried later. */
-static bool prefetch_write(struct vxc_caller *caller, uint16_t kind, struct vxc_command *command)
+static bool prefetch_write(struct vxc_caller *caller, const struct vxc_command *command)
 {
     if (caller->cold.is_prefetched || VXC_PLANTED(cold_write_is_proposed)) {
         return true;
@@ -317,7 +303,6 @@ static bool prefetch_write(struct vxc_caller *caller, uint16_t kind, struct vxc_
         vxc_caller_pause_until_drained(caller);
         return false;
     }
-    command->namespace_id = kind < VXC_KIND_ERROR_REPLY ? 0 : caller->namespace_id;
     caller->cold.is_prefetched = vxc_disk_stall_prefetch_rows(caller, command, &caller->cold.write);
     return caller->cold.is_prefetched;
 }
@@ -330,22 +315,22 @@ bool vxc_caller_admit_write(struct vxc_caller *caller, const struct vxc_message 
     const bool is_valid = vxc_route_to_command(m, &g->scratch, &command, &ignored) == 0;
     /* A legacy state sync, whose command is not built yet, and an invalid request are assumed to
      * grow the state. */
-    const enum vxc_write_class write_class =
-        is_valid ? vxc_write_class_of(&command) : VXC_WRITE_GROWTH;
-    uint64_t *held_size = &g->rounds.held_write_sizes[write_class];
+    const struct vxc_held_write write = {.write_class = is_valid ? vxc_write_class_of(&command)
+                                                                 : VXC_WRITE_GROWTH,
+                                         .size = size,
+                                         .command = is_valid ? &command : NULL,
+                                         .follows_writes = caller->proposed > 0};
+    uint64_t *held_size = &g->rounds.held_write_sizes[write.write_class];
 
-    if (is_valid && !prefetch_write(caller, m->kind, &command)) {
+    command.namespace_id = m->kind < VXC_KIND_ERROR_REPLY ? 0 : caller->namespace_id;
+    if (is_valid && !prefetch_write(caller, &command)) {
         vxc_conn_pause_and_redeliver_frame(caller->conn);
         return false;
     }
     if (vxc_user_change_blocks_caller(caller, NULL)) {
         add_to_waiting_callers(caller);
-    } else if (vxc_write_must_wait(g, write_class, size)) {
+    } else if (vxc_write_must_wait(g, &write)) {
         *held_size = vxc_max_u64(*held_size, size + 1);
-        add_to_waiting_callers(caller);
-    } else if (vxc_write_class_grows_state(write_class) &&
-               write_awaits_marked_row_deletion(caller, m->kind, size)) {
-        vxc_gateway_resume_after_next_entry(g);
         add_to_waiting_callers(caller);
     } else if (caller->proposed > 0 ? caller->scans <= VXC_CONN_SCANS_BETWEEN_WRITES_MAX
                                     : execute_reads_early(caller->head)) {

@@ -77,11 +77,9 @@ int __wrap_vxc_replica_read(struct vxc_replica *r, uint32_t spacing_ms, uint64_t
     return 0;
 }
 
-bool __wrap_vxc_replica_write_must_wait(struct vxc_replica *r, enum vxc_write_class write_class,
-                                        uint64_t size)
+bool __wrap_vxc_replica_write_must_wait(struct vxc_replica *r, const struct vxc_held_write *write)
 {
-    (void)size;
-    return r->growth_waits && write_class == VXC_WRITE_GROWTH;
+    return r->growth_waits && write->write_class == VXC_WRITE_GROWTH;
 }
 
 uint64_t __wrap_vxc_replica_queue_bytes(const struct vxc_replica *r)

@@ -379,10 +379,12 @@ static void a_full_primary_rejects_writes_only_if_it_cannot_hand_over(void **sta
     (void)state;
     disks[first].is_full = true;
     assert_int_equal(vxc_replica_propose(replica(first), &write, NULL), VXC_EBUSY);
-    assert_true(vxc_replica_write_must_wait(replica(first), VXC_WRITE_GROWTH, 1));
+    assert_true(vxc_replica_write_must_wait(
+        replica(first), &(struct vxc_held_write){.write_class = VXC_WRITE_GROWTH, .size = 1}));
     disks[second].is_full = true;
     turns(&c, SECOND);
-    assert_false(vxc_replica_write_must_wait(replica(first), VXC_WRITE_GROWTH, 1));
+    assert_false(vxc_replica_write_must_wait(
+        replica(first), &(struct vxc_held_write){.write_class = VXC_WRITE_GROWTH, .size = 1}));
     assert_int_equal(vxc_replica_propose(replica(first), &write, NULL), VXC_ENOSPC);
 }
 

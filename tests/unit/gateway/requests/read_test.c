@@ -395,37 +395,6 @@ static void an_overdue_map_entry_stays_readable_if_the_primary_cannot_log_its_ex
     client_close(&c);
 }
 
-static void a_write_waits_while_marked_rows_fill_its_namespace(void **state)
-{
-    struct world *w = *state;
-    struct vxc_command put = fixture_command(VXC_OP_MULTIMAP_PUT, "mm", "k", NULL);
-    struct vxc_message m = message_of(VXC_KIND_MAP_PUT);
-    unsigned value[1000] = {0};
-    struct client c;
-
-    vxc_fsm_set_removal_items_max(w->state.fsm, 1);
-    client_open(w, &c);
-    put.value = vxc_slice(value, sizeof value);
-    for (value[0] = 0; value[0] < 100; value[0]++) {
-        (void)fixture_run(&w->state, &put);
-    }
-    (void)fixture_run(&w->state, &(struct vxc_command){.op = VXC_OP_LIMIT_SET,
-                                                       .a = VXC_RESOURCE_NAMESPACE_BYTES,
-                                                       .b = 100000});
-    put.op = VXC_OP_MULTIMAP_REMOVE_KEY;
-    (void)fixture_run(&w->state, &put);
-    m.map_put.map = m.map_put.key = m.map_put.value = text("m");
-    (void)client_send(&c, &m);
-    world_commit(w);
-    client_expect_nothing(&c);
-    fixture_reclaim(&w->state);
-    world_settle(w);
-    world_settle(w);
-    world_commit(w);
-    client_expect(&c, c.request_id, vxc_message_schema(VXC_KIND_MAP_PUT)->reply, &m);
-    client_close(&c);
-}
-
 #define test(name) cmocka_unit_test_setup_teardown(name, world_setup, world_teardown)
 
 int main(void)
@@ -433,7 +402,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         test(a_new_primary_delays_only_reads_of_map_entries_whose_expiry_is_overdue),
         test(an_overdue_map_entry_stays_readable_if_the_primary_cannot_log_its_expiry),
-        test(a_write_waits_while_marked_rows_fill_its_namespace),
         test(large_reads_are_spread_over_turns),
         test(a_light_reader_is_not_starved_between_heavy_ones),
         test(a_write_waits_behind_large_reads),
