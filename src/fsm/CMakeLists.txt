@@ -18,5 +18,5 @@ vxc_layer(fsm
         registry/registration_resync.c
         sessions/access.c sessions/invariant.c sessions/marked_sessions.c sessions/owned.c sessions/query.c
         sessions/reply.c sessions/row.c sessions/session.c
-        tenants/limit.c tenants/usage.c tenants/user.c
+        tenants/limit.c tenants/shortfall.c tenants/usage.c tenants/user.c
     LINK vxc_state vxc_log vxc_base PkgConfig::XXHASH)

@@ -23,8 +23,12 @@
 
 /* State formats (docs/reference/format.md). VXC_OP_UPGRADE migrates a state to the latest one. */
 enum {
-    VXC_FORMAT_INITIAL = 1,    /* of an empty state, until its first entry migrates it */
-    VXC_FORMAT_SERVED_MIN = 7, /* older formats are only replayed (old_formats/formats.h) */
+    VXC_FORMAT_INITIAL = 1,      /* of an empty state, until its first entry migrates it */
+    VXC_FORMAT_SERVED_MIN = 7,   /* older formats are only replayed (old_formats/formats.h) */
+    VXC_FORMAT_GRANTS_FIRST = 8, /* a large session's locks and node end before its registrations */
+    VXC_FORMAT_EXACT_LIMITS =
+        8,                   /* a write at its limit reclaims marked rows (tenants/shortfall.h) */
+    VXC_FORMAT_HEADROOM = 8, /* what sessions own may exceed the limit of a namespace */
     VXC_FORMAT_LATEST = 8,
     VXC_FORMAT_LATEST_PEER_VERSION = 9, /* peer protocol of members with the latest format */
 };
@@ -102,6 +106,15 @@ struct vxc_command {
     struct vxc_slice expect;
     struct vxc_lock_fence fence;
 };
+
+/* Each Vert.x node with high availability keeps an entry in this map, and counts toward no quorum
+ * without it. The entry is removed when the node leaves or is failed over, so quotas and limits treat
+ * it as session state. */
+static inline bool vxc_command_puts_ha_entry(const struct vxc_command *command)
+{
+    return command->op == VXC_OP_MAP_PUT &&
+           vxc_slice_equal(command->name, vxc_slice_of_string("__vertx.haInfo"));
+}
 
 /* Appends one encoded command. Returns VXC_ETOOBIG (a field or the command exceeds its limit),
  * VXC_EINVAL (unknown operation or invalid nested list) or VXC_ENOMEM, leaving `out` unchanged.

@@ -216,11 +216,17 @@ void vxc_fsm_execute(struct vxc_fsm *fsm, const struct vxc_command *command,
     execute(fsm, command, result);
 }
 
-/* Sets the result's index and, unless the command has paused, caches the reply. */
+/* Sets the result's index and, unless the command has paused or is to be retried, caches the
+ * reply. */
 static void complete_command(struct vxc_fsm *fsm, const struct vxc_command *command,
                              struct vxc_result *result)
 {
     result->index = fsm->index;
+    if (result->text == vxc_text_removal_pending) {
+        vxc_shortfall_on_refusal(fsm, command);
+        return;
+    }
+    fsm->entry.shortfall.is_open = false;
     if (fsm->entry.task == NULL && command->session != 0 && command->sequence != 0) {
         vxc_session_cache_reply(fsm, command, result);
     }
@@ -414,7 +420,7 @@ static bool preload_for_command(struct vxc_fsm *fsm, const struct vxc_command *c
 {
     struct vxc_entry_progress *entry = &fsm->entry;
     VXC_UNINITIALIZED struct command_lookahead pipeline;
-    int rv;
+    int rv = 0;
 
     pipeline.rest = entry->rest;
     pipeline.count = entry->count;
@@ -426,14 +432,20 @@ static bool preload_for_command(struct vxc_fsm *fsm, const struct vxc_command *c
 
         fsm->position = fsm->applied_position;
         decode_ahead(fsm, &pipeline, fsm->position);
-        if (!preload_for_command(fsm, command)) {
+        if ((entry->shortfall.is_open && !vxc_shortfall_reclaim(fsm)) ||
+            !preload_for_command(fsm, command)) {
             return check_corruption(fsm, err);
         }
         apply_command(fsm, command, &result);
+        if (entry->shortfall.is_open) {
+            continue;
+        }
         entry->rest = pipeline.after[slot];
         if (entry->task != NULL) {
-            entry->command = (struct vxc_command){
-                .op = command->op, .session = command->session, .sequence = command->sequence};
+            entry->command = (struct vxc_command){.op = command->op,
+                                                  .is_ordered = command->is_ordered,
+                                                  .session = command->session,
+                                                  .sequence = command->sequence};
         }
         rv = deliver_result(fsm, &result, err);
     } while (rv == 0 && !is_entry_finished(fsm) && entry->task == NULL && !vxc_fsm_must_pause(fsm));

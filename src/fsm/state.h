@@ -49,6 +49,7 @@
 #include "fsm/fsm.h"
 #include "fsm/old_formats/formats.h"
 #include "fsm/prefetch.h"
+#include "fsm/tenants/shortfall.h"
 #include "storage/state/table/table.h"
 
 #include <sys/queue.h>
@@ -85,8 +86,9 @@ struct vxc_entry_progress {
     struct vxc_buffer copy; /* owns `rest` after the first pause */
     bool paused;
     struct vxc_prefetch prefetch; /* for the next command or, between entries, the next entry */
-    struct vxc_task *task;        /* owned; the paused command's task, or NULL */
-    struct vxc_command command;   /* the paused command, without its slices */
+    struct vxc_shortfall shortfall;
+    struct vxc_task *task;      /* owned; the paused command's task, or NULL */
+    struct vxc_command command; /* the paused command, without its slices */
     void (*after_each)(void *data, uint32_t done);
     void *data;
 };
@@ -274,6 +276,8 @@ void vxc_session_set_last_event_index(struct vxc_fsm *fsm, struct vxc_session *s
                                              struct vxc_result *result);
 void vxc_session_cache_reply(struct vxc_fsm *fsm, const struct vxc_command *command,
                              const struct vxc_result *result);
+/* Refuses the session's ordered commands until its client resends the oldest one (reply.h). */
+void vxc_session_refuse_later_writes(struct vxc_fsm *fsm, uint64_t session);
 /* Replaces the cached reply of an acquire with its outcome (grant, timeout or cancel). */
 void vxc_session_update_reply(struct vxc_fsm *fsm, uint64_t session, uint64_t sequence,
                               const struct vxc_result *result);

@@ -1,9 +1,5 @@
 #include "consensus/policy/write_class.h"
 
-/* Each Vert.x node with high availability keeps an entry in this map, and counts toward no quorum
- * without it. The entry is removed when the node leaves or is failed over. */
-static const char vertx_ha_map[] = "__vertx.haInfo";
-
 static bool command_list_grows_state(struct vxc_slice list)
 {
     struct vxc_command command;
@@ -27,8 +23,7 @@ enum vxc_write_class vxc_write_class_of(const struct vxc_command *command)
 {
     switch (command->op) {
     case VXC_OP_MAP_PUT:
-        return vxc_slice_equal(command->name, vxc_slice_of_string(vertx_ha_map)) ? VXC_WRITE_SESSION
-                                                                                 : VXC_WRITE_GROWTH;
+        return vxc_command_puts_ha_entry(command) ? VXC_WRITE_SESSION : VXC_WRITE_GROWTH;
     /* with an empty name this creates nothing; a resuming session uses it as a barrier in the
      * log */
     case VXC_OP_NAMESPACE_ENSURE:

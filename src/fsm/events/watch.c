@@ -350,7 +350,7 @@ static void apply_add(struct vxc_fsm *fsm, const struct vxc_command *command,
         vxc_result_fail(result, rv, text);
         return;
     }
-    if (!vxc_usage_check_growth(fsm, command->namespace_id, usage, result)) {
+    if (!vxc_usage_check_growth(fsm, vxc_session_growth(command->namespace_id, usage), result)) {
         return;
     }
     vxc_usage_adjust(fsm, command->namespace_id, usage);

@@ -86,6 +86,67 @@ static void write_row(struct vxc_fsm *fsm, const struct vxc_mark *mark)
                   mark->cursor);
 }
 
+/* ---- the marks that cover usage, by namespace ---- */
+
+struct vxc_namespace_marks {
+    uint64_t namespace_id;
+    TAILQ_HEAD(, vxc_mark) marks; /* not empty; in the order of their versions, which differ */
+    UT_hash_handle hh;
+};
+
+static struct vxc_namespace_marks *find_namespace(const struct vxc_marks *marks, uint64_t id)
+{
+    struct vxc_namespace_marks *found = NULL;
+
+    HASH_FIND(hh, marks->by_namespace, &id, sizeof id, found);
+    return found;
+}
+
+static void append_to_namespace(struct vxc_marks *marks, struct vxc_mark *mark)
+{
+    if (mark->kind == VXC_MARK_DEADLINES || mark->kind == VXC_MARK_EVENTS) {
+        return;
+    }
+    struct vxc_namespace_marks *list = find_namespace(marks, mark->namespace_id);
+
+    if (list == NULL) {
+        list = vxc_must_calloc(1, sizeof *list);
+        list->namespace_id = mark->namespace_id;
+        TAILQ_INIT(&list->marks);
+        HASH_ADD(hh, marks->by_namespace, namespace_id, sizeof list->namespace_id, list);
+    }
+    TAILQ_INSERT_TAIL(&list->marks, mark, of_namespace);
+    mark->namespace_marks = list;
+}
+
+static void remove_from_namespace(struct vxc_marks *marks, struct vxc_mark *mark)
+{
+    struct vxc_namespace_marks *list = mark->namespace_marks;
+
+    if (list == NULL) {
+        return;
+    }
+    TAILQ_REMOVE(&list->marks, mark, of_namespace);
+    mark->namespace_marks = NULL;
+    if (TAILQ_EMPTY(&list->marks)) {
+        HASH_DELETE(hh, marks->by_namespace, list);
+        vxc_free(list);
+    }
+}
+
+static int compare_versions(const struct vxc_mark *a, const struct vxc_mark *b)
+{
+    return (a->version > b->version) - (a->version < b->version);
+}
+
+struct vxc_mark *vxc_mark_oldest_with_usage(const struct vxc_fsm *fsm, uint64_t namespace_id)
+{
+    const struct vxc_namespace_marks *list = find_namespace(fsm->marks, namespace_id);
+
+    list = list != NULL ? list : find_namespace(fsm->marks, VXC_MARK_ALL_NAMESPACES);
+    return list != NULL ? TAILQ_FIRST(&list->marks) : NULL;
+}
+
 /* ---- in-memory marks ---- */
 
 static void adjust_counts(struct vxc_marks *marks, const struct vxc_mark *mark, int change)
@@ -105,7 +166,10 @@ static struct vxc_mark *attach_mark(struct vxc_marks *marks, const struct vxc_ma
     mark->subject = vxc_slice(mark->key.data + KEY_HEAD_SIZE, mark->key.size - KEY_HEAD_SIZE);
     mark->cursor = vxc_must_copy(fields->cursor);
     HASH_ADD_KEYPTR(by_key, marks->by_key, mark->key.data, mark->key.size, mark);
-    TAILQ_INSERT_TAIL(&marks->queue, mark, of_queue);
+    mark->queue = mark->kind == VXC_MARK_SESSIONS        ? VXC_MARKS_WITH_LOCKS
+                  : mark->kind == VXC_MARK_REGISTRATIONS ? VXC_MARKS_AWAITED
+                                                         : VXC_MARKS_PACED;
+    TAILQ_INSERT_TAIL(&marks->queues[mark->queue], mark, of_queue);
     adjust_counts(marks, mark, 1);
     return mark;
 }
@@ -116,7 +180,8 @@ static void free_mark(struct vxc_marks *marks, struct vxc_mark *mark)
     if (mark->dirty) {
         LIST_REMOVE(mark, of_dirty);
     }
-    TAILQ_REMOVE(&marks->queue, mark, of_queue);
+    remove_from_namespace(marks, mark);
+    TAILQ_REMOVE(&marks->queues[mark->queue], mark, of_queue);
     HASH_DELETE(by_key, marks->by_key, mark);
     vxc_slice_free(&mark->cursor);
     vxc_slice_free(&mark->key);
@@ -135,7 +200,9 @@ int vxc_marks_create(struct vxc_fsm *fsm, struct vxc_error *err)
     if (fsm->marks == NULL) {
         return vxc_error_set(err, VXC_ENOMEM, "out of memory for the marks");
     }
-    TAILQ_INIT(&fsm->marks->queue);
+    for (enum vxc_mark_queue queue = 0; queue < VXC_MARK_QUEUES; queue++) {
+        TAILQ_INIT(&fsm->marks->queues[queue]);
+    }
     scan = vxc_table_scan_open(fsm->table, VXC_DB_CLUSTER, prefix, prefix, false);
     while (ok && vxc_table_scan_next(scan, &key, &body)) {
         struct vxc_mark mark;
@@ -146,6 +213,10 @@ int vxc_marks_create(struct vxc_fsm *fsm, struct vxc_error *err)
         }
     }
     vxc_table_scan_close(scan);
+    HASH_SRT(by_key, fsm->marks->by_key, compare_versions);
+    for (struct vxc_mark *mark = fsm->marks->by_key; mark != NULL; mark = mark->by_key.next) {
+        append_to_namespace(fsm->marks, mark);
+    }
     return ok ? 0 : vxc_error_set(err, VXC_ECORRUPT, "corrupt mark in database cluster");
 }
 
@@ -245,7 +316,9 @@ struct vxc_mark *vxc_mark_add(struct vxc_fsm *fsm, enum vxc_mark_kind kind,
                            &(struct vxc_mark){.kind = kind, .key = vxc_row_key_slice(&key)});
         fsm->reclaim.added += BUDGET_ROWS_PER_MARK;
     }
+    remove_from_namespace(fsm->marks, mark);
     mark->namespace_id = namespace_id;
+    append_to_namespace(fsm->marks, mark);
     mark->id = fsm->next_id;
     mark->version = vxc_fsm_next_mark_version(fsm);
     mark->stage = 0;
@@ -263,10 +336,18 @@ void vxc_mark_remove(struct vxc_fsm *fsm, struct vxc_mark *mark)
     free_mark(fsm->marks, mark);
 }
 
-void vxc_mark_requeue(struct vxc_fsm *fsm, struct vxc_mark *mark)
+void vxc_mark_requeue(struct vxc_fsm *fsm, struct vxc_mark *mark, enum vxc_mark_queue queue)
 {
-    TAILQ_REMOVE(&fsm->marks->queue, mark, of_queue);
-    TAILQ_INSERT_TAIL(&fsm->marks->queue, mark, of_queue);
+    TAILQ_REMOVE(&fsm->marks->queues[mark->queue], mark, of_queue);
+    TAILQ_INSERT_TAIL(&fsm->marks->queues[queue], mark, of_queue);
+    mark->queue = queue;
+}
+
+void vxc_mark_await(struct vxc_fsm *fsm, struct vxc_mark *mark)
+{
+    if (mark->queue == VXC_MARKS_PACED) {
+        vxc_mark_requeue(fsm, mark, VXC_MARKS_AWAITED);
+    }
 }
 
 bool vxc_mark_next_batch(struct vxc_fsm *fsm, struct vxc_mark *mark, enum vxc_database db,

@@ -41,6 +41,14 @@ enum vxc_mark_flags : uint8_t {
     VXC_MARK_NODE_ENTRY = 4, /* REGISTRATIONS: also the session's node entry */
 };
 
+/* The primary reclaims the marks of the first queue that has any, in turn. This is not replicated. */
+enum vxc_mark_queue : uint8_t {
+    VXC_MARKS_WITH_LOCKS, /* sessions that may still hold locks */
+    VXC_MARKS_AWAITED,    /* clients wait for their events or their space */
+    VXC_MARKS_PACED,      /* nobody waits for them */
+    VXC_MARK_QUEUES
+};
+
 struct vxc_mark {
     enum vxc_mark_kind kind;
     struct vxc_slice key;     /* row key; owned */
@@ -55,6 +63,9 @@ struct vxc_mark {
 
     /* private to mark.c */
     bool dirty;
+    enum vxc_mark_queue queue;
+    struct vxc_namespace_marks *namespace_marks; /* NULL if it covers no usage */
+    TAILQ_ENTRY(vxc_mark) of_namespace;
     LIST_ENTRY(vxc_mark) of_dirty;
     TAILQ_ENTRY(vxc_mark) of_queue;
     UT_hash_handle by_key;
@@ -62,7 +73,8 @@ struct vxc_mark {
 
 struct vxc_marks {
     struct vxc_mark *by_key;
-    TAILQ_HEAD(, vxc_mark) queue; /* each planned RECLAIM moves its first mark to the back */
+    struct vxc_namespace_marks *by_namespace;
+    TAILQ_HEAD(, vxc_mark) queues[VXC_MARK_QUEUES];
     LIST_HEAD(, vxc_mark) dirty;
     uint32_t counts[VXC_MARK_KINDS_END];
     /* count of NAMES marks per prefix size */
@@ -105,7 +117,13 @@ struct vxc_mark *vxc_mark_add(struct vxc_fsm *fsm, enum vxc_mark_kind kind,
 /* Call after changing a mark's fields. */
 void vxc_mark_changed(struct vxc_fsm *fsm, struct vxc_mark *mark);
 void vxc_mark_remove(struct vxc_fsm *fsm, struct vxc_mark *mark);
-void vxc_mark_requeue(struct vxc_fsm *fsm, struct vxc_mark *mark);
+/* Moves the mark to the back of this queue. */
+void vxc_mark_requeue(struct vxc_fsm *fsm, struct vxc_mark *mark, enum vxc_mark_queue queue);
+/* Records that a client waits for the mark's removal. */
+void vxc_mark_await(struct vxc_fsm *fsm, struct vxc_mark *mark);
+/* The oldest mark whose rows count against the limit of this namespace, or NULL. It is the same on
+ * every member. */
+struct vxc_mark *vxc_mark_oldest_with_usage(const struct vxc_fsm *fsm, uint64_t namespace_id);
 
 /* ---- removal steps ---- */
 

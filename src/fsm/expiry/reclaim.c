@@ -9,8 +9,8 @@
 #include "fsm/expiry/expiry.h"
 #include "fsm/expiry/mark.h"
 #include "fsm/memory.h"
+#include "fsm/sessions/marked_sessions.h"
 #include "fsm/task.h"
-#include "fsm/tenants/usage.h"
 
 enum { MARKS_PER_COMMAND = 64 }; /* enough small marks to reach the item limit */
 
@@ -105,7 +105,29 @@ static struct vxc_mark *next_mark_to_reclaim(const struct vxc_fsm *fsm, struct v
 
 static struct vxc_mark *first_mark_to_reclaim(const struct vxc_fsm *fsm)
 {
-    return next_mark_to_reclaim(fsm, TAILQ_FIRST(&fsm->marks->queue));
+    struct vxc_mark *mark = NULL;
+
+    for (enum vxc_mark_queue queue = 0; mark == NULL && queue < VXC_MARK_QUEUES; queue++) {
+        mark = next_mark_to_reclaim(fsm, TAILQ_FIRST(&fsm->marks->queues[queue]));
+    }
+    return mark;
+}
+
+bool vxc_fsm_has_awaited_marks(const struct vxc_fsm *fsm)
+{
+    return !TAILQ_EMPTY(&fsm->marks->queues[VXC_MARKS_WITH_LOCKS]) ||
+           !TAILQ_EMPTY(&fsm->marks->queues[VXC_MARKS_AWAITED]);
+}
+
+/* Makes the first queue begin with a session that still has locks. */
+static void requeue_sessions_without_locks(struct vxc_fsm *fsm)
+{
+    struct vxc_mark *mark;
+
+    while ((mark = TAILQ_FIRST(&fsm->marks->queues[VXC_MARKS_WITH_LOCKS])) != NULL &&
+           !vxc_marked_session_has_locks(fsm, mark)) {
+        vxc_mark_requeue(fsm, mark, VXC_MARKS_AWAITED);
+    }
 }
 
 uint64_t vxc_fsm_rows_ready_to_reclaim(const struct vxc_fsm *fsm)
@@ -116,33 +138,36 @@ uint64_t vxc_fsm_rows_ready_to_reclaim(const struct vxc_fsm *fsm)
 /* Rotates which mark comes first. */
 static void encode_marks_to_reclaim(struct vxc_fsm *fsm, struct vxc_buffer *list)
 {
+    struct vxc_mark *first = first_mark_to_reclaim(fsm);
     uint32_t count = 0;
 
     vxc_buffer_clear(list);
     vxc_must(vxc_buffer_put_u32(list, 0));
-    for (struct vxc_mark *mark = first_mark_to_reclaim(fsm);
-         mark != NULL && count < MARKS_PER_COMMAND;
+    for (struct vxc_mark *mark = first; mark != NULL && count < MARKS_PER_COMMAND;
          mark = next_mark_to_reclaim(fsm, TAILQ_NEXT(mark, of_queue)), count++) {
         vxc_must(vxc_buffer_put_bytes(list, mark->key));
     }
     vxc_store_u32(list->data, count);
     if (!VXC_PLANTED(marks_in_one_queue)) {
-        vxc_mark_requeue(fsm, first_mark_to_reclaim(fsm));
+        vxc_mark_requeue(fsm, first, first->queue);
     }
 }
 
 void vxc_fsm_plan_reclaim(struct vxc_fsm *fsm, uint64_t rows, void *data,
                           void (*propose)(void *data, const struct vxc_command *command))
 {
+    const uint64_t awaited =
+        vxc_fsm_has_awaited_marks(fsm) ? vxc_min_u64(rows, VXC_REAP_ROWS_PER_ENTRY) : 0;
     const uint64_t expired = first_mark_to_reclaim(fsm) == NULL
                                  ? rows
-                                 : vxc_min_u64(rows / 2, vxc_fsm_expired_rows(fsm));
+                                 : vxc_min_u64((rows - awaited) / 2, vxc_fsm_expired_rows(fsm));
     struct vxc_buffer list = {0};
 
     vxc_expired_backlog_plan_removal(fsm, expired, data, propose);
     for (uint64_t left = rows - expired; left > 0;) {
         const uint64_t items = vxc_min_u64(left, VXC_REAP_ROWS_PER_ENTRY);
 
+        requeue_sessions_without_locks(fsm);
         encode_marks_to_reclaim(fsm, &list);
         propose(data, &(struct vxc_command){
                           .op = VXC_OP_RECLAIM, .b = items, .value = vxc_buffer_slice(&list)});
@@ -180,22 +205,6 @@ uint64_t vxc_fsm_reclaimable_bytes(const struct vxc_fsm *fsm)
 {
     return vxc_marks_exist(fsm, VXC_MARK_NAMES) || vxc_marks_exist(fsm, VXC_MARK_VALUES) ||
                    !vxc_expired_backlog_is_counted(fsm)
-               ? UINT64_MAX
+               ? vxc_fsm_quota_used(fsm)
                : vxc_expired_backlog_bytes(fsm);
-}
-
-bool vxc_fsm_write_awaits_reclaim(struct vxc_fsm *fsm, uint64_t namespace_id, uint64_t size)
-{
-    const struct vxc_mark *mark = fsm->marks->by_key;
-
-    if (mark == NULL || !vxc_usage_may_exceed_limit(fsm, namespace_id, size)) {
-        return false;
-    }
-    for (; mark != NULL; mark = mark->by_key.next) {
-        if (mark->kind != VXC_MARK_DEADLINES && mark->kind != VXC_MARK_EVENTS &&
-            (mark->namespace_id == namespace_id || mark->namespace_id == VXC_MARK_ALL_NAMESPACES)) {
-            return true;
-        }
-    }
-    return false;
 }

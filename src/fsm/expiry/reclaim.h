@@ -22,18 +22,18 @@ struct vxc_reclaim_stats vxc_fsm_reclaim_stats(const struct vxc_fsm *fsm);
 bool vxc_fsm_has_reclaimable(const struct vxc_fsm *fsm);
 /* Estimates the expired and marked rows: those counted so far, plus an upper bound for marks. */
 uint64_t vxc_fsm_reclaimable_rows(const struct vxc_fsm *fsm);
-/* Upper bound on the quota bytes that reclaiming frees; UINT64_MAX if unknown. */
+/* Upper bound on the quota bytes that reclaiming frees. */
 uint64_t vxc_fsm_reclaimable_bytes(const struct vxc_fsm *fsm);
-/* Whether writes of `size` bytes could exceed the limit of the namespace only because marked rows
- * still count against it. */
-bool vxc_fsm_write_awaits_reclaim(struct vxc_fsm *fsm, uint64_t namespace_id, uint64_t size);
 
 /* Counts expired entries for a part of one turn. True if it should be called again. */
 bool vxc_fsm_count_reclaimable(struct vxc_fsm *fsm);
 /* Rows that vxc_fsm_plan_reclaim() could select now; UINT64_MAX if a mark is due. */
 uint64_t vxc_fsm_rows_ready_to_reclaim(const struct vxc_fsm *fsm);
-/* Selects up to `rows`, shared between expired and marked rows, and passes them to `propose` as
- * borrowed commands. Until these are applied, another call selects the same expired rows. */
+/* Whether clients wait for the grants, events or space of a mark. */
+bool vxc_fsm_has_awaited_marks(const struct vxc_fsm *fsm);
+/* Selects up to `rows`, and passes them to `propose` as borrowed commands. Awaited marks get the
+ * first batch, and the rest is shared between expired and marked rows. Until these are applied,
+ * another call selects the same expired rows. */
 void vxc_fsm_plan_reclaim(struct vxc_fsm *fsm, uint64_t rows, void *data,
                           void (*propose)(void *data, const struct vxc_command *command));
 

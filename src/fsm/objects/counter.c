@@ -86,7 +86,7 @@ static bool set_value(struct vxc_fsm *fsm, const struct vxc_command *command,
     if (!lookup->found && !lookup->is_marked) {
         const int64_t usage = vxc_usage_cost(vxc_counter_cost(command->name));
 
-        if (!vxc_usage_check_growth(fsm, command->namespace_id, usage, result)) {
+        if (!vxc_usage_check_growth(fsm, vxc_data_growth(command->namespace_id, usage), result)) {
             return false;
         }
         if (!vxc_quota_has_space(fsm, vxc_counter_cost(command->name))) {

@@ -436,7 +436,8 @@ static void apply_acquire(struct vxc_fsm *fsm, const struct vxc_command *command
         return;
     }
     if ((lock->id == 0 || lock_is_in_use(lock)) &&
-        !vxc_usage_check_growth(fsm, lock->namespace_id, usage_of(lock), result)) {
+        !vxc_usage_check_growth(fsm, vxc_session_growth(lock->namespace_id, usage_of(lock)),
+                                result)) {
         return;
     }
     ensure_lock_id(fsm, lock);
@@ -461,7 +462,8 @@ static uint64_t created_lock_quota_bytes(const struct vxc_lock *lock)
 
 static void apply_create(struct vxc_fsm *fsm, struct vxc_lock *lock, struct vxc_result *result)
 {
-    if (lock->id == 0 && !vxc_usage_check_growth(fsm, lock->namespace_id, usage_of(lock), result)) {
+    if (lock->id == 0 &&
+        !vxc_usage_check_growth(fsm, vxc_data_growth(lock->namespace_id, usage_of(lock)), result)) {
         return;
     }
     if (!lock->created && !vxc_quota_has_space(fsm, created_lock_quota_bytes(lock))) {

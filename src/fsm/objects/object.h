@@ -116,9 +116,16 @@ static inline bool vxc_object_check_namespace_limit(struct vxc_fsm *fsm,
                                                     const struct vxc_object *object, int64_t growth,
                                                     struct vxc_result *result)
 {
-    return vxc_usage_check_growth(
-        fsm, command->namespace_id,
-        growth + (object == NULL ? vxc_usage_cost(command->name.size) : 0), result);
+    if (fsm->limited_namespaces == 0) {
+        return true;
+    }
+    const int64_t bytes = growth + (object == NULL ? vxc_usage_cost(command->name.size) : 0);
+
+    return vxc_usage_check_growth(fsm,
+                                  vxc_command_puts_ha_entry(command)
+                                      ? vxc_session_growth(command->namespace_id, bytes)
+                                      : vxc_data_growth(command->namespace_id, bytes),
+                                  result);
 }
 
 /* Call after every element change. Adjusts count, bytes, quota and usage, and marks the header

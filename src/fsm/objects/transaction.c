@@ -421,9 +421,11 @@ static bool preflight_operations(struct vxc_fsm *fsm, struct command_iterator it
         }
     }
     return !preflight->limited ||
-           vxc_usage_check_growth(fsm, iterator.namespace_id,
-                                  vxc_net_growth(fsm, iterator.namespace_id, &preflight->writes),
-                                  result);
+           vxc_usage_check_growth(
+               fsm,
+               vxc_data_growth(iterator.namespace_id,
+                               vxc_net_growth(fsm, iterator.namespace_id, &preflight->writes)),
+               result);
 }
 
 static bool preflight_list(struct vxc_fsm *fsm, const struct vxc_command *transaction,

@@ -3,7 +3,8 @@
  * event. Event rows of format 1 remain valid and are dropped as usual.
  *
  * The migration to format 6 moves the deadlines of lock waits. The migration to format 7 marks the
- * deadlines that earlier formats left behind.
+ * deadlines that earlier formats left behind. The migration to format 8 records by how much each
+ * namespace exceeds its limit.
  */
 #include "fsm/old_formats/format1.h"
 
@@ -11,6 +12,7 @@
 #include "fsm/memory.h"
 #include "fsm/old_formats/deadlines.h"
 #include "fsm/task.h"
+#include "fsm/tenants/usage.h"
 
 struct upgrade {
     struct vxc_task task;
@@ -84,6 +86,9 @@ static bool upgrade_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_
     const bool enables_marks =
         fsm->format < VXC_FORMAT_MARKS && upgrade->format >= VXC_FORMAT_MARKS;
 
+    if (fsm->format < VXC_FORMAT_HEADROOM && upgrade->format >= VXC_FORMAT_HEADROOM) {
+        vxc_limits_enable_headroom(fsm);
+    }
     fsm->format = upgrade->format;
     if (moves_deadlines) {
         vxc_expiry_horizon_create(fsm);

@@ -20,7 +20,7 @@
  * is live, the node moves to the new session. Its position, the epoch and the list are unchanged,
  * so watchers see no false failure; only changed info causes an event. The end of the old session
  * then does not affect the node. A node that leaves loses the session's registrations first, each
- * with its event, then its row.
+ * with its event, then its row; but see marked_sessions.h.
  *
  * Rows.  namespace(8) 'n' node id   order u64 | session u64 | joined ms u64 |
  *                                   flags u8 (1 has info) | node id (u32 length + bytes) |
@@ -49,7 +49,7 @@ constexpr unsigned NODE_LIST_SIZE_MAX = 8u * VXC_MIB;
 static_assert(NODE_VIEW_SIZE_MAX + NODE_INFO_SIZE_MAX < VXC_VALUE_SIZE_MAX,
               "a membership event fits a frame");
 
-enum { NODE_HAS_INFO = 1, EPOCH_KEY_SIZE = 8 + 1 };
+enum { NODE_HAS_INFO = 1, CLOSE_MARKER_SIZE = 1, EPOCH_KEY_SIZE = 8 + 1 };
 
 struct node_row {
     struct vxc_row_key key;
@@ -157,11 +157,15 @@ int64_t vxc_node_row_usage(struct vxc_fsm *fsm, uint64_t namespace_id, struct vx
     return row_decode(body, &row) == 0 ? usage_of(&row) : -1;
 }
 
-/* Adds `growth` to the usage of the namespace. False, with *result set, when it does not fit. */
+/* Adds `growth` to the usage of the namespace. False, with *result set, when it does not fit. The
+ * primary's close marker always fits, because other nodes must stop sending to this one. */
 static bool charge_usage(struct vxc_fsm *fsm, uint64_t namespace_id, int64_t growth,
                          struct vxc_result *result)
 {
-    if (!vxc_usage_check_growth(fsm, namespace_id, growth, result)) {
+    const bool is_exempt = growth == CLOSE_MARKER_SIZE && fsm->format >= VXC_FORMAT_HEADROOM;
+
+    if (!is_exempt &&
+        !vxc_usage_check_growth(fsm, vxc_session_growth(namespace_id, growth), result)) {
         return false;
     }
     vxc_usage_adjust(fsm, namespace_id, growth);
@@ -301,19 +305,22 @@ static void leave(struct vxc_fsm *fsm, struct vxc_session *session, struct node_
 {
     uint64_t namespace_id = vxc_session_node_namespace(session);
     struct vxc_node_list *list = vxc_node_list_find(fsm->nodes, namespace_id);
+    const bool is_seen = !vxc_node_leaves_unseen(fsm, row->session);
 
     vxc_check(list != NULL);
     row->node_id = vxc_fsm_copy_to_scratch(fsm, row->node_id);
     vxc_table_del(fsm->table, VXC_DB_NODES, vxc_row_key_slice(&row->key));
     vxc_usage_adjust(fsm, namespace_id, -usage_of(row));
     vxc_node_list_remove(list, row->order);
-    list->epoch++;
+    list->epoch += is_seen;
     list->after_expiry = fsm->format >= VXC_FORMAT_EPHEMERAL && vxc_session_has_expired(session);
-    vxc_node_list_add_departed(fsm->nodes, list, row->order, list->epoch, row->node_id);
     epoch_put(fsm, list);
     vxc_session_remove_owned_item(fsm, row->session, VXC_OWNED_NODE, vxc_row_key_slice(&row->key));
     vxc_session_set_node(fsm, session, 0, vxc_slice(NULL, 0));
-    notify(fsm, list, VXC_EVENT_NODE_LEFT, row);
+    if (is_seen) {
+        vxc_node_list_add_departed(fsm->nodes, list, row->order, list->epoch, row->node_id);
+        notify(fsm, list, VXC_EVENT_NODE_LEFT, row);
+    }
 }
 
 void vxc_node_registry_remove_owned(struct vxc_fsm *fsm, uint64_t id, struct vxc_slice key)
@@ -466,7 +473,8 @@ static void apply_join(struct vxc_fsm *fsm, const struct vxc_command *command,
 
         /* Skip the limit check if the join destroys ephemeral objects, which may be what fills the
          * namespace. */
-        if (!destroys && !vxc_usage_check_growth(fsm, command->namespace_id, cost, result)) {
+        if (!destroys &&
+            !vxc_usage_check_growth(fsm, vxc_session_growth(command->namespace_id, cost), result)) {
             return;
         }
         vxc_usage_adjust(fsm, command->namespace_id, cost);

@@ -102,11 +102,12 @@ size_t vxc_registration_list_size(struct vxc_fsm *fsm, uint64_t namespace_id, si
     size -= is_visible ? vxc_registration_encoded_size(old.node_id, old.data) : 0;
     rv = vxc_registration_check_limits(fsm, item.session,
                                        !is_visible || old.session != item.session, size, text);
-    if (rv == 0 && !vxc_usage_fits(fsm, command->namespace_id,
-                                   vxc_address_registration_cost(fsm, &item) -
-                                       (exists ? vxc_address_registration_cost(fsm, &old) : 0))) {
-        *text = vxc_text_namespace_bytes;
-        rv = VXC_ELIMIT;
+    const struct vxc_usage_growth growth = vxc_session_growth(
+        command->namespace_id, vxc_address_registration_cost(fsm, &item) -
+                                   (exists ? vxc_address_registration_cost(fsm, &old) : 0));
+
+    if (rv == 0 && !vxc_usage_fits(fsm, growth)) {
+        rv = vxc_shortfall_refuse(fsm, growth, text);
     }
     if (rv == 0) {
         vxc_address_put_registration(fsm, vxc_row_key_slice(&key), item, exists ? &old : NULL);

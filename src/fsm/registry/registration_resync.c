@@ -268,10 +268,11 @@ static bool is_at_unwanted_address(struct vxc_fsm *fsm, const struct resync *r,
 
 static void check_usage(struct vxc_fsm *fsm, struct resync *r)
 {
+    const struct vxc_usage_growth growth = vxc_session_growth(r->wanted.namespace_id, r->growth);
     struct vxc_address_registration item;
     struct vxc_slice key;
 
-    if (vxc_usage_fits(fsm, r->wanted.namespace_id, r->growth)) {
+    if (vxc_usage_fits(fsm, growth)) {
         vxc_address_edit_finish(fsm);
         vxc_owned_item_cursor_open(&r->owned, r->wanted.session, VXC_OWNED_REGISTRATION,
                                    vxc_slice(NULL, 0));
@@ -279,7 +280,7 @@ static void check_usage(struct vxc_fsm *fsm, struct resync *r)
             r->changed || vxc_session_registration_count(fsm, r->wanted.session) > r->kept_count;
         r->phase = r->uses_mark ? APPLY : DROP_SURPLUS;
     } else if (!vxc_owned_item_cursor_next(fsm, &r->owned, &key)) {
-        fail(r, VXC_ELIMIT, vxc_text_namespace_bytes);
+        r->code = vxc_shortfall_refuse(fsm, growth, &r->text);
     } else if (is_in_namespace(r, key) && is_at_unwanted_address(fsm, r, key) &&
                vxc_address_get_registration(fsm, key, &item)) {
         r->growth -= vxc_address_registration_cost(fsm, &item);
@@ -298,13 +299,6 @@ static void leave_unwanted_addresses_step(struct vxc_fsm *fsm, struct resync *r)
     if (is_at_unwanted_address(fsm, r, key)) {
         vxc_registration_remove_owned(fsm, r->wanted.session, key);
     }
-}
-
-static void mark_surplus(struct vxc_fsm *fsm, const struct resync *r)
-{
-    vxc_registrations_mark_for_removal(fsm, r->wanted.session, r->wanted.count, 0);
-    /* speed up background removal, or repeated resyncs could outrun it */
-    fsm->reclaim.added += r->wanted.count;
 }
 
 /* ---- the task ---- */
@@ -333,7 +327,7 @@ static bool resync_step(struct vxc_fsm *fsm, struct vxc_task *task, struct vxc_r
         break;
     case DONE:
         if (r->uses_mark) {
-            mark_surplus(fsm, r);
+            vxc_registrations_mark_for_removal(fsm, r->wanted.session, r->wanted.count, 0);
         }
         if (vxc_session_registration_count(fsm, r->wanted.session) != r->wanted.count) {
             vxc_fsm_report_corruption(fsm, VXC_DB_REGISTRATIONS,

@@ -5,10 +5,11 @@
 #include "fsm/sessions/marked_sessions.h"
 
 #include "base/minmax.h"
+#include "base/planted.h"
 #include "fsm/registry/address.h"
 #include "fsm/sessions/internal.h"
 
-enum { ALL_SESSIONS = 0 };
+enum { ALL_SESSIONS = 0, ALL_KINDS = 0 };
 
 static struct vxc_slice session_mark_subject(uint64_t session, uint8_t bytes[8])
 {
@@ -60,7 +61,33 @@ void vxc_sessions_load_marks(struct vxc_fsm *fsm)
     }
 }
 
-void vxc_sessions_mark_for_removal(struct vxc_fsm *fsm, uint64_t id, enum vxc_event_type type)
+static bool grants_come_first(const struct vxc_fsm *fsm)
+{
+    return fsm->format >= VXC_FORMAT_GRANTS_FIRST && !VXC_PLANTED(grants_follow_registrations);
+}
+
+static uint64_t lock_count(const struct vxc_session *session)
+{
+    return session->owned[VXC_OWNED_LOCK] + session->owned[VXC_OWNED_WAIT];
+}
+
+bool vxc_marked_session_has_locks(const struct vxc_fsm *fsm, const struct vxc_mark *mark)
+{
+    const struct vxc_session *session =
+        vxc_session_lookup(fsm->sessions, vxc_load_be64(mark->subject.data));
+
+    return session != NULL && lock_count(session) != 0;
+}
+
+static void on_awaited_items_released(struct vxc_fsm *fsm, uint64_t id, uint64_t argument,
+                                      struct vxc_result *result)
+{
+    (void)fsm, (void)id, (void)argument;
+    result->found = true;
+}
+
+void vxc_sessions_mark_for_removal(struct vxc_fsm *fsm, uint64_t id, enum vxc_event_type type,
+                                   struct vxc_result *result)
 {
     const struct vxc_session *one = vxc_session_lookup(fsm->sessions, id);
     uint8_t subject[8];
@@ -79,6 +106,16 @@ void vxc_sessions_mark_for_removal(struct vxc_fsm *fsm, uint64_t id, enum vxc_ev
             vxc_session_notify_end(fsm, s->id, subscriber, type);
         }
     }
+    if (grants_come_first(fsm) && one != NULL) {
+        const unsigned locks = vxc_try_charge_removal_budget(fsm, lock_count(one))
+                                   ? 1u << VXC_OWNED_LOCK | 1u << VXC_OWNED_WAIT
+                                   : 0;
+
+        vxc_session_release_items(fsm, id, locks | 1u << VXC_OWNED_NODE, 0, result,
+                                  on_awaited_items_released);
+        return;
+    }
+    result->found = true;
 }
 
 bool vxc_session_is_marked(const struct vxc_fsm *fsm, uint64_t id)
@@ -89,17 +126,18 @@ bool vxc_session_is_marked(const struct vxc_fsm *fsm, uint64_t id)
     return session != NULL && session->is_marked;
 }
 
-/* Releases the marked items in the session's next batch of 'o' rows, whose key prefix has
- * `prefix_size` bytes. Returns true after the last batch. */
+/* Releases the marked items in the session's next batch of 'o' rows of one kind, or of ALL_KINDS.
+ * Returns true after the last batch. */
 static bool release_batch(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t session,
-                          size_t prefix_size, uint64_t *items)
+                          uint8_t only_kind, uint64_t *items)
 {
     VXC_UNINITIALIZED struct vxc_mark_batch batch;
     struct vxc_row_key prefix;
 
-    vxc_session_owned_key(&prefix, session, VXC_OWNED_REGISTRATION, vxc_slice(NULL, 0));
-    const bool is_last = vxc_mark_next_batch(fsm, mark, VXC_DB_SESSIONS,
-                                             vxc_slice(prefix.data, prefix_size), &batch);
+    vxc_session_owned_key(&prefix, session, only_kind, vxc_slice(NULL, 0));
+    prefix.size = only_kind == ALL_KINDS ? VXC_OWNED_HEAD_SIZE - 1 : VXC_OWNED_HEAD_SIZE;
+    const bool is_last =
+        vxc_mark_next_batch(fsm, mark, VXC_DB_SESSIONS, vxc_row_key_slice(&prefix), &batch);
 
     for (const struct vxc_row_key *row = batch.keys; row < batch.keys + batch.count; row++) {
         if (row->size <= VXC_OWNED_HEAD_SIZE) {
@@ -122,6 +160,24 @@ static bool release_batch(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t s
     return is_last;
 }
 
+/* Releases a batch of the kind that others wait for most. Returns true after the last batch. */
+static bool release_most_awaited_batch(struct vxc_fsm *fsm, struct vxc_mark *mark,
+                                       const struct vxc_session *session, uint64_t *items)
+{
+    static const uint8_t kinds[] = {VXC_OWNED_NODE, VXC_OWNED_LOCK, VXC_OWNED_WAIT,
+                                    VXC_OWNED_REGISTRATION, VXC_OWNED_WATCH};
+
+    for (const uint8_t *kind = kinds; kind < kinds + sizeof kinds; kind++) {
+        if (session->owned[*kind] > 0) {
+            /* If rows are missing, removing the session reports the corruption. */
+            return (release_batch(fsm, mark, session->id, *kind, items) &&
+                    session->owned[*kind] > 0) ||
+                   vxc_session_item_count(session) == 0;
+        }
+    }
+    return true;
+}
+
 bool vxc_sessions_reclaim(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t *items)
 {
     struct vxc_session *session = next_session_covered_by_mark(fsm, mark, NULL);
@@ -129,7 +185,8 @@ bool vxc_sessions_reclaim(struct vxc_fsm *fsm, struct vxc_mark *mark, uint64_t *
     if (session == NULL) {
         return true;
     }
-    if (release_batch(fsm, mark, session->id, VXC_OWNED_HEAD_SIZE - 1, items)) {
+    if (grants_come_first(fsm) ? release_most_awaited_batch(fsm, mark, session, items)
+                               : release_batch(fsm, mark, session->id, ALL_KINDS, items)) {
         vxc_session_remove(fsm, session);
         ++*items;
     }
@@ -158,6 +215,9 @@ void vxc_registrations_mark_for_removal(struct vxc_fsm *fsm, uint64_t id, uint64
     mark->rows = session->registrations - exempt_count;
     mark->flags |= flags;
     fsm->address->version++;
+    if (grants_come_first(fsm)) {
+        vxc_node_remove_if_marked(fsm, id);
+    }
 }
 
 void vxc_registration_exempt_from_next_mark(struct vxc_fsm *fsm, uint64_t session,
@@ -191,7 +251,7 @@ bool vxc_registrations_reclaim(struct vxc_fsm *fsm, struct vxc_mark *mark, uint6
     if (!vxc_session_is_live(fsm, session)) {
         return true; /* the ending session removes them itself */
     }
-    if (!release_batch(fsm, mark, session, VXC_OWNED_HEAD_SIZE, items) && mark->rows > 0) {
+    if (!release_batch(fsm, mark, session, VXC_OWNED_REGISTRATION, items) && mark->rows > 0) {
         return false;
     }
     vxc_node_remove_if_marked(fsm, session);
@@ -206,6 +266,15 @@ bool vxc_node_is_marked(const struct vxc_fsm *fsm, uint64_t session)
 
     return vxc_session_is_marked(fsm, session) ||
            (mark != NULL && (mark->flags & VXC_MARK_NODE_ENTRY) != 0);
+}
+
+bool vxc_node_leaves_unseen(const struct vxc_fsm *fsm, uint64_t session)
+{
+    uint8_t subject[8];
+    const struct vxc_mark *mark =
+        vxc_mark_find(fsm, VXC_MARK_SESSIONS, session_mark_subject(ALL_SESSIONS, subject));
+
+    return mark != NULL && session < mark->id && grants_come_first(fsm);
 }
 
 void vxc_node_remove_if_marked(struct vxc_fsm *fsm, uint64_t session)

@@ -262,7 +262,8 @@ bool vxc_reply_window_replace_result(struct vxc_reply_window *window, uint64_t s
 
 bool vxc_reply_window_is_unused(const struct vxc_reply_window *window)
 {
-    return window->floor == 0 && window->last_command_index == 0 && window->count == 0;
+    return window->floor == 0 && window->last_command_index == 0 && window->count == 0 &&
+           !window->awaits_restart;
 }
 
 void vxc_reply_window_encode(struct vxc_reply_window *window, struct vxc_buffer *out)

@@ -306,6 +306,16 @@ void vxc_session_cache_reply(struct vxc_fsm *fsm, const struct vxc_command *comm
     vxc_session_set_replies_dirty(fsm, session);
 }
 
+void vxc_session_refuse_later_writes(struct vxc_fsm *fsm, uint64_t id)
+{
+    struct vxc_session *session = vxc_session_find_unmarked(fsm, id);
+
+    if (session != NULL) {
+        session->replies.awaits_restart = true;
+        vxc_session_set_replies_dirty(fsm, session);
+    }
+}
+
 void vxc_session_update_reply(struct vxc_fsm *fsm, uint64_t id, uint64_t sequence,
                               const struct vxc_result *result)
 {
@@ -419,8 +429,7 @@ static void end_session(struct vxc_fsm *fsm, struct vxc_session *session, enum v
 {
     vxc_check(!session->ending);
     if (!vxc_try_charge_removal_budget(fsm, vxc_session_item_count(session))) {
-        vxc_sessions_mark_for_removal(fsm, session->id, type);
-        result->found = true;
+        vxc_sessions_mark_for_removal(fsm, session->id, type, result);
         return;
     }
     session->ending = true;
@@ -472,8 +481,7 @@ void vxc_sessions_expire_all(struct vxc_fsm *fsm, struct vxc_result *result)
         items += 1 + vxc_session_item_count(s);
     }
     if (vxc_marks_exist(fsm, VXC_MARK_SESSIONS) || !vxc_try_charge_removal_budget(fsm, items)) {
-        vxc_sessions_mark_for_removal(fsm, 0, VXC_EVENT_SESSION_EXPIRED);
-        result->found = true;
+        vxc_sessions_mark_for_removal(fsm, 0, VXC_EVENT_SESSION_EXPIRED, result);
         return;
     }
     struct expire_all_task *expiry = vxc_must_calloc(1, sizeof *expiry);

@@ -5,12 +5,14 @@
  *               -> number = usage; found = the subject (for a removal, the limit) existed
  *   LIMIT_LIST  key = cursor, b = limits -> pairs (name, record)
  *
- * Rows.  'l' resource(1) namespace(8)   resource u8 | limit u64 | used u64 | TTL writes u64 | name
- *        'l' resource(1) user name      the same, with used and TTL writes 0
+ * Rows.  'l' resource(1) namespace(8)   resource u8 | limit u64 | used u64 | excess u64 | name
+ *        'l' resource(1) user name      the same, with used and excess 0
  *
  * All limits are kept in memory. A flush writes namespace usage back. A user's sessions are counted
  * as they are loaded.
  */
+#include "base/minmax.h"
+#include "base/planted.h"
 #include "fsm/expiry/deadline.h"
 #include "fsm/expiry/expired_backlog.h"
 #include "fsm/hash.h"
@@ -35,7 +37,9 @@ const char vxc_text_user_sessions[] = "the user has reached its session limit: c
 
 struct limit {
     struct vxc_limit_view view; /* owns view.name */
-    uint64_t ttl_writes;  /* TTLs added since the limit was set; counted only before format 7 */
+    /* Bytes by which the usage has exceeded the limit ever since that was set. The headroom of
+     * sessions begins there. Before format 7, the number of TTLs added since then. */
+    uint64_t excess;
     struct vxc_slice key; /* row key; owned */
     bool dirty;
     LIST_ENTRY(limit) of_dirty;
@@ -81,23 +85,23 @@ static void user_key(struct vxc_row_key *key, enum vxc_resource resource, struct
     vxc_row_key_append_user_key(key, user);
 }
 
-static bool row_decode(struct vxc_slice body, struct vxc_limit_view *view, uint64_t *ttl_writes)
+static bool row_decode(struct vxc_slice body, struct vxc_limit_view *view, uint64_t *excess)
 {
     struct vxc_reader reader = vxc_reader(body);
 
     view->resource = (enum vxc_resource)vxc_reader_u8(&reader);
     view->limit = vxc_reader_u64(&reader);
     view->used = vxc_reader_u64(&reader);
-    *ttl_writes = vxc_reader_u64(&reader);
+    *excess = vxc_reader_u64(&reader);
     view->name = vxc_reader_raw(&reader, vxc_reader_left(&reader));
     return vxc_reader_ok(&reader) && vxc_resource_name(view->resource) != NULL && view->limit != 0;
 }
 
 bool vxc_limit_decode(struct vxc_slice record, struct vxc_limit_view *view)
 {
-    uint64_t ttl_writes;
+    uint64_t excess;
 
-    return row_decode(record, view, &ttl_writes);
+    return row_decode(record, view, &excess);
 }
 
 static void head_encode(const struct limit *limit, uint64_t used, uint8_t head[HEAD_SIZE])
@@ -105,7 +109,7 @@ static void head_encode(const struct limit *limit, uint64_t used, uint8_t head[H
     head[0] = (uint8_t)limit->view.resource;
     vxc_store_u64(head + 1, limit->view.limit);
     vxc_store_u64(head + 9, used);
-    vxc_store_u64(head + 17, limit->ttl_writes);
+    vxc_store_u64(head + 17, limit->excess);
 }
 
 static bool is_namespace_limit(const struct limit *limit)
@@ -210,12 +214,12 @@ int vxc_limits_create(struct vxc_fsm *fsm, struct vxc_error *err)
     scan = vxc_table_scan_open(fsm->table, VXC_DB_CLUSTER, prefix, prefix, false);
     while (ok && vxc_table_scan_next(scan, &key, &body)) {
         struct vxc_limit_view view;
-        uint64_t ttl_writes;
+        uint64_t excess;
 
-        ok = row_decode(body, &view, &ttl_writes) && key.size > KEY_HEAD_SIZE &&
+        ok = row_decode(body, &view, &excess) && key.size > KEY_HEAD_SIZE &&
              key.data[1] == view.resource;
         if (ok) {
-            attach_limit(fsm, key, &view)->ttl_writes = ttl_writes;
+            attach_limit(fsm, key, &view)->excess = excess;
         }
     }
     vxc_table_scan_close(scan);
@@ -267,13 +271,53 @@ static uint64_t exact_usage(struct vxc_fsm *fsm, const struct limit *limit)
     return view_without_expired_entries(fsm, limit).used;
 }
 
-bool vxc_limit_has_space(struct vxc_fsm *fsm, uint64_t namespace_id, uint64_t growth)
+static uint64_t bytes_above_limit(const struct limit *limit)
 {
-    const struct limit *limit = find_namespace_limit(fsm, namespace_id);
+    return is_namespace_limit(limit)
+               ? limit->view.used - vxc_min_u64(limit->view.used, limit->view.limit)
+               : 0;
+}
 
-    return limit == NULL ||
-           view_without_expired_entries(fsm, limit).used + growth <= limit->view.limit ||
-           exact_usage(fsm, limit) + growth <= limit->view.limit;
+/* The usage up to which `owner` may add bytes. */
+static uint64_t capacity_for(const struct vxc_fsm *fsm, const struct limit *limit,
+                             enum vxc_usage_owner owner)
+{
+    if (owner == VXC_USAGE_DATA || fsm->format < VXC_FORMAT_HEADROOM ||
+        VXC_PLANTED(sessions_without_headroom)) {
+        return limit->view.limit;
+    }
+    return limit->view.limit + limit->excess +
+           vxc_max_u64(VXC_USAGE_HEADROOM_BYTES_MIN,
+                       limit->view.limit / VXC_USAGE_HEADROOM_DIVISOR);
+}
+
+bool vxc_limit_has_space(struct vxc_fsm *fsm, struct vxc_usage_growth growth)
+{
+    const struct limit *limit = find_namespace_limit(fsm, growth.namespace_id);
+
+    if (limit == NULL) {
+        return true;
+    }
+    const uint64_t capacity = capacity_for(fsm, limit, growth.owner);
+
+    return view_without_expired_entries(fsm, limit).used + (uint64_t)growth.bytes <= capacity ||
+           exact_usage(fsm, limit) + (uint64_t)growth.bytes <= capacity;
+}
+
+bool vxc_limit_fits_when_empty(struct vxc_fsm *fsm, struct vxc_usage_growth growth)
+{
+    return (uint64_t)growth.bytes <=
+           capacity_for(fsm, find_namespace_limit(fsm, growth.namespace_id), growth.owner);
+}
+
+void vxc_limits_enable_headroom(struct vxc_fsm *fsm)
+{
+    for (struct limit *limit = fsm->limits->by_key; limit != NULL; limit = limit->by_key.next) {
+        if (limit->excess != bytes_above_limit(limit)) {
+            limit->excess = bytes_above_limit(limit);
+            mark_dirty(fsm->limits, limit);
+        }
+    }
 }
 
 static void adjust_used(struct limit *limit, int64_t change)
@@ -288,6 +332,9 @@ void vxc_limit_adjust_usage(struct vxc_fsm *fsm, uint64_t namespace_id, int64_t 
 
     if (limit != NULL) {
         adjust_used(limit, bytes);
+        if (fsm->format >= VXC_FORMAT_HEADROOM) {
+            limit->excess = vxc_min_u64(limit->excess, bytes_above_limit(limit));
+        }
         mark_dirty(fsm->limits, limit);
     }
 }
@@ -308,7 +355,7 @@ uint64_t vxc_limit_count_ttl_write(struct vxc_fsm *fsm, uint64_t namespace_id)
         return 0;
     }
     mark_dirty(fsm->limits, limit);
-    return ++limit->ttl_writes;
+    return ++limit->excess;
 }
 
 void vxc_limit_count_session(struct vxc_fsm *fsm, struct vxc_slice user, int change)
@@ -347,6 +394,9 @@ static void store_limit(struct vxc_fsm *fsm, struct limit *limit, uint64_t value
                         struct vxc_result *result)
 {
     limit->view.limit = value;
+    if (fsm->format >= VXC_FORMAT_HEADROOM) {
+        limit->excess = bytes_above_limit(limit);
+    }
     write_row(fsm, limit);
     result->found = true;
     result->number = (int64_t)exact_usage(fsm, limit);

@@ -46,29 +46,46 @@ void vxc_limit_count_session(struct vxc_fsm *fsm, struct vxc_slice user, int cha
 /* Whether commands of `size` bytes could take the namespace past its limit. */
 bool vxc_usage_may_exceed_limit(struct vxc_fsm *fsm, uint64_t namespace_id, uint64_t size);
 
+/* Whether the growth would fit if the namespace, which has a limit, were empty. */
+bool vxc_limit_fits_when_empty(struct vxc_fsm *fsm, struct vxc_usage_growth growth);
+/* Call when the state has been migrated to VXC_FORMAT_HEADROOM. */
+void vxc_limits_enable_headroom(struct vxc_fsm *fsm);
+
 /* Slow paths of the inline vxc_usage functions below. */
-bool vxc_limit_has_space(struct vxc_fsm *fsm, uint64_t namespace_id, uint64_t growth);
+bool vxc_limit_has_space(struct vxc_fsm *fsm, struct vxc_usage_growth growth);
 void vxc_limit_adjust_usage(struct vxc_fsm *fsm, uint64_t namespace_id, int64_t bytes);
 
 /* Before format 7: counts a new TTL in the namespace's limit row. Returns the count, or 0 if the
  * namespace has no limit. */
 uint64_t vxc_limit_count_ttl_write(struct vxc_fsm *fsm, uint64_t namespace_id);
 
-/* A change that does not grow always fits, even above the limit. */
-static inline bool vxc_usage_fits(struct vxc_fsm *fsm, uint64_t namespace_id, int64_t growth)
+static inline struct vxc_usage_growth vxc_data_growth(uint64_t namespace_id, int64_t bytes)
 {
-    return fsm->limited_namespaces == 0 || growth <= 0 || fsm->usage_admitted ||
-           vxc_limit_has_space(fsm, namespace_id, (uint64_t)growth);
+    return (struct vxc_usage_growth){namespace_id, bytes, VXC_USAGE_DATA};
 }
 
-/* Like vxc_usage_fits(), but fails *result if the growth does not fit. */
-static inline bool vxc_usage_check_growth(struct vxc_fsm *fsm, uint64_t namespace_id,
-                                          int64_t growth, struct vxc_result *result)
+static inline struct vxc_usage_growth vxc_session_growth(uint64_t namespace_id, int64_t bytes)
 {
-    if (vxc_usage_fits(fsm, namespace_id, growth)) {
+    return (struct vxc_usage_growth){namespace_id, bytes, VXC_USAGE_SESSION};
+}
+
+/* A change that does not grow always fits, even above the limit. */
+static inline bool vxc_usage_fits(struct vxc_fsm *fsm, struct vxc_usage_growth growth)
+{
+    return fsm->limited_namespaces == 0 || growth.bytes <= 0 || fsm->usage_admitted ||
+           vxc_limit_has_space(fsm, growth);
+}
+
+/* Like vxc_usage_fits(), but fails *result if the growth does not fit. The command may then be
+ * executed again (shortfall.h). */
+static inline bool vxc_usage_check_growth(struct vxc_fsm *fsm, struct vxc_usage_growth growth,
+                                          struct vxc_result *result)
+{
+    if (vxc_usage_fits(fsm, growth)) {
         return true;
     }
-    vxc_result_fail(result, VXC_ELIMIT, vxc_text_namespace_bytes);
+    *result = (struct vxc_result){0};
+    result->code = vxc_shortfall_refuse(fsm, growth, &result->text);
     return false;
 }
 

@@ -4,7 +4,7 @@ target_link_libraries(fsm_recipients PUBLIC vxc_fsm)
 foreach(module cluster/member cluster/site command events/watch expiry/deadline expiry/expired_backlog expiry/horizon
         expiry/mark fsm inspect/describe objects/counter objects/ephemeral objects/map objects/multimap
         objects/namespace_cleanup objects/set objects/transaction offline/catch_up operation prefetch
-        registry/node_registry registry/upgrade state_sync tenants/limit tenants/user)
+        registry/node_registry registry/upgrade state_sync tenants/limit tenants/shortfall tenants/user)
     vxc_test(fsm ${module} SOURCES fixture.c LINK fsm_recipients PkgConfig::JANSSON)
 endforeach()
 foreach(module offline/restore registry/registration)
@@ -18,5 +18,5 @@ foreach(module objects/lock sessions/session)
     vxc_test(fsm ${module} SOAK SOURCES fixture.c LINK fsm_recipients PkgConfig::JANSSON)
 endforeach()
 vxc_test(fsm cluster/failover SOAK SOURCES fixture.c LINK fsm_recipients vxc_snapshot PkgConfig::JANSSON)
-vxc_test(fsm model COST 20 SOAK SOURCES model.c model_cluster.c model_lock.c model_query.c model_registration.c
-    LINK fsm_recipients)
+vxc_test(fsm model COST 20 SOAK SOURCES model.c model_cluster.c model_limit.c model_lock.c model_query.c
+    model_registration.c LINK fsm_recipients)

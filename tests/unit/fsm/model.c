@@ -552,10 +552,13 @@ static void carry_out(struct model *m, const struct vxc_command *c, const struct
     case VXC_OP_EXPIRE: /* the model removes everything at once, so these change nothing */
     case VXC_OP_RECLAIM:
         break;
+    case VXC_OP_LIMIT_SET:
+        model_apply_limit(m, c);
+        out->result = *real;
+        break;
     case VXC_OP_UPGRADE:
     case VXC_OP_SITE_SET:
     case VXC_OP_TOPOLOGY_SET:
-    case VXC_OP_LIMIT_SET:
     case VXC_OP_WATCH_ADD:
     case VXC_OP_WATCH_CHANGES:
     case VXC_OP_WATCH_REMOVE:
@@ -701,6 +704,12 @@ void model_apply(struct model *m, const struct vxc_command *c, const struct vxc_
     if (passed == 0 && c->fence.token != 0 &&
         c->fence.token != model_token(m, c->namespace_id, c->fence.lock)) {
         out->result.code = VXC_ENOTHELD;
+    } else if (passed == 0 && model_limit_refusal(m, c, real) != 0) {
+        out->result.code = model_limit_refusal(m, c, real);
+        passed = out->result.code == VXC_EBUSY; /* it is not remembered */
+        if (passed != 0 && c->is_ordered) {
+            model_find_session(m, c->session)->awaits_restart = true;
+        }
     } else if (passed == 0) {
         carry_out(m, c, real, out);
         model_settle_marks(m, c, real, out);

@@ -2,8 +2,8 @@
  * arrays, linear searches, nothing kept twice. It answers what every command and query must answer.
  *
  * What it cannot know (numbers of namespaces, sessions and watches; members) it takes from the real
- * answer and then holds the state machine to it. Not modelled: events, limits, quota, legacy
- * clients. */
+ * answer and then holds the state machine to it. Not modelled: events, quota, legacy clients, and
+ * limits except as in model_limit.c. */
 #ifndef TESTS_UNIT_FSM_MODEL_H
 #define TESTS_UNIT_FSM_MODEL_H
 
@@ -33,6 +33,8 @@ void model_apply(struct model *model, const struct vxc_command *command,
  * command. */
 void model_follow_grants(struct model *model);
 void model_note_grant(struct model *model, uint64_t session, uint64_t ticket);
+/* The bytes that a put would add to the usage of its namespace. */
+int64_t model_growth(struct model *model, const struct vxc_command *command);
 /* Lists come whole, in no particular order. */
 void model_query(struct model *model, const struct vxc_command *query, struct model_result *out);
 

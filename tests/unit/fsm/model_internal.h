@@ -86,6 +86,7 @@ struct model {
     unsigned user_count;
     uint64_t syncs[SYNCS_MAX];
     unsigned sync_count;
+    uint64_t limited_space, limit_bytes; /* the one limit that can be reached; 0 = none */
     bool follows_grants;
     struct waiter grants[SESSIONS_MAX]; /* of locks that the current command has yet to release */
     unsigned grant_count;
@@ -119,7 +120,7 @@ struct vxc_slice model_intern(struct model *m, struct vxc_slice bytes);
 /* Takes the next command off a nested list. */
 bool model_nested_next(struct vxc_slice *rest, uint64_t space, struct vxc_command *c);
 
-/* ---- commands (model.c, model_lock.c, model_registration.c, model_cluster.c) ---- */
+/* ---- commands (model.c, model_lock.c, model_registration.c, model_cluster.c, model_limit.c) ---- */
 
 bool model_has_bad_ttl(const struct model *m, const struct vxc_command *c);
 /* False when it is none of maps, sets, multimaps and counters. */
@@ -135,6 +136,10 @@ void model_apply_registration(struct model *m, const struct vxc_command *c,
                               struct model_result *out);
 void model_apply_resync(struct model *m, const struct vxc_command *c, struct model_result *out);
 void model_drop_registrations_of(struct model *m, uint64_t session);
+void model_apply_limit(struct model *m, const struct vxc_command *c);
+/* The error of a write that its namespace's limit refuses, or 0. */
+int model_limit_refusal(struct model *m, const struct vxc_command *c,
+                        const struct vxc_result *real);
 void model_apply_member(struct model *m, const struct vxc_command *c, struct model_result *out);
 void model_apply_user(struct model *m, const struct vxc_command *c, struct model_result *out);
 void model_apply_sync(struct model *m, const struct vxc_command *sync, struct model_result *out);

@@ -268,7 +268,7 @@ static void assert_has_no_node(struct harness *h)
     assert_int_equal(ask(h, VXC_OP_NODE_GET, NULL, "n")->code, VXC_ENOTFOUND);
 }
 
-static void a_large_session_expires_at_once_and_its_node_left_event_is_last(void **state)
+static void a_large_session_expires_and_its_node_leaves_at_once(void **state)
 {
     struct harness *h = *state;
     const uint64_t session = open_large(h, "n");
@@ -280,8 +280,9 @@ static void a_large_session_expires_at_once_and_its_node_left_event_is_last(void
     (void)watch(h, observer, VXC_WATCH_REGISTRATIONS, NULL, NULL);
     (void)watch(h, observer, VXC_WATCH_MEMBERS, NULL, NULL);
     assert_true(expire_session(h, session)->found);
-    assert_int_equal(h->event_count, 1);
+    assert_int_equal(h->event_count, 2);
     assert_int_equal(h->events[0].type, VXC_EVENT_SESSION_EXPIRED);
+    assert_int_equal(h->events[1].type, VXC_EVENT_NODE_LEFT);
     do {
         assert_has_no_node(h);
         assert_false(ask(h, VXC_OP_LOCK_LIST, NULL, NULL)->found);
@@ -292,13 +293,72 @@ static void a_large_session_expires_at_once_and_its_node_left_event_is_last(void
         assert_false(expire_session(h, session)->found);
         restart(h);
     } while (fixture_reclaim_some(&h->f, LIMIT));
-    assert_int_equal(h->event_count, 1 + MANY + 1);
-    assert_int_equal(h->events[MANY + 1].type, VXC_EVENT_NODE_LEFT);
+    assert_int_equal(h->event_count, 2 + MANY);
     (void)close_session(h, observer);
     restart(h);
     assert_int_equal(count_rows(h, VXC_DB_SESSIONS, "") + count_rows(h, VXC_DB_LOCKS, "") +
                          count_rows(h, VXC_DB_REGISTRATIONS, ""),
                      0);
+}
+
+static void the_lock_of_a_session_with_many_registrations_is_granted_at_once(void **state)
+{
+    struct harness *h = *state;
+    const uint64_t session = open_session(h, "large");
+
+    for (unsigned i = 0; i < MANY; i++) {
+        assert_true(add_registration(h, session, numbered("a", i), "n", 1, "")->found);
+    }
+    assert_true(acquire(h, session, "l", 1, 0)->found);
+    (void)acquire(h, open_session(h, "waiter"), "l", 1, -1);
+    (void)close_session(h, session);
+    assert_int_equal(h->events[h->event_count - 1].type, VXC_EVENT_LOCK_GRANTED);
+}
+
+static void many_locks_are_granted_before_any_other_removal(void **state)
+{
+    struct harness *h = *state;
+    const uint64_t earlier = open_session(h, "earlier");
+    const uint64_t session = open_large(h, "n");
+
+    for (unsigned i = 0; i < 2 * MANY; i++) {
+        assert_true(add_registration(h, earlier, numbered("b", i), "e", 1, "")->found);
+    }
+    fill_values(h, "k", 2 * MANY);
+    (void)acquire(h, open_session(h, "waiter"), numbered("l", MANY - 1), 1, -1);
+    (void)run(h, VXC_OP_MULTIMAP_REMOVE_KEY, "mm", "k", NULL);
+    (void)close_session(h, earlier);
+    (void)close_session(h, session);
+    restart(h);
+    (void)fixture_reclaim_some(&h->f, MANY);
+    assert_int_equal(h->events[h->event_count - 1].type, VXC_EVENT_LOCK_GRANTED);
+    while (vxc_fsm_has_awaited_marks(h->f.fsm)) {
+        (void)fixture_reclaim_some(&h->f, MANY);
+    }
+    assert_int_equal(count_rows(h, VXC_DB_REGISTRATIONS, ""), 0);
+    assert_true(count_rows(h, VXC_DB_MULTIMAPS, "") >= 2 * MANY);
+}
+
+static void a_removal_that_began_in_state_format_7_finishes_after_the_migration(void **state)
+{
+    struct harness h;
+
+    (void)state;
+    fixture_format = VXC_FORMAT_GRANTS_FIRST - 1;
+    harness_open(&h);
+    fixture_format = VXC_FORMAT_LATEST;
+    vxc_fsm_set_removal_items_max(h.f.fsm, LIMIT);
+    (void)close_session(&h, open_large(&h, "n"));
+    (void)fixture_reclaim_some(&h.f, MANY / 2);
+    assert_int_equal(count_rows(&h, VXC_DB_LOCKS, ""), MANY);
+    assert_has_no_node(&h);
+    (void)harness_run(&h, (struct vxc_command){.op = VXC_OP_UPGRADE, .a = VXC_FORMAT_GRANTS_FIRST});
+    fixture_reclaim(&h.f);
+    restart(&h);
+    assert_int_equal(count_rows(&h, VXC_DB_SESSIONS, "") + count_rows(&h, VXC_DB_LOCKS, "") +
+                         count_rows(&h, VXC_DB_REGISTRATIONS, ""),
+                     0);
+    harness_close(&h);
 }
 
 static void new_sessions_take_over_locks_and_nodes_before_old_rows_are_removed(void **state)
@@ -523,6 +583,7 @@ static void the_node_list_of_a_join_omits_marked_nodes(void **state)
     struct vxc_buffer list = {0};
     char ids[32];
 
+    h->f.fsm->format = VXC_FORMAT_GRANTS_FIRST - 1; /* later formats mark no node of one session */
     (void)close_session(h, open_large(h, "old"));
     const uint64_t epoch = (uint64_t)join(h, open_session(h, "c"), "new", NULL)->number;
 
@@ -557,7 +618,10 @@ int main(void)
         test(the_values_of_a_removed_multimap_key_vanish_at_once),
         test(a_small_removal_does_not_wait_behind_a_large_one),
         test(the_deadlines_of_a_cleared_map_are_removed_before_they_are_due),
-        test(a_large_session_expires_at_once_and_its_node_left_event_is_last),
+        test(a_large_session_expires_and_its_node_leaves_at_once),
+        test(the_lock_of_a_session_with_many_registrations_is_granted_at_once),
+        test(many_locks_are_granted_before_any_other_removal),
+        cmocka_unit_test(a_removal_that_began_in_state_format_7_finishes_after_the_migration),
         test(new_sessions_take_over_locks_and_nodes_before_old_rows_are_removed),
         test(a_waiter_behind_a_marked_holder_gets_the_lock_instead_of_a_timeout),
         test(many_marked_waiters_delay_a_grant_but_keep_the_order),

@@ -219,7 +219,9 @@ static void ephemeral_objects_do_not_block_a_join_in_a_full_namespace(void **sta
     (void)harness_run(h, (struct vxc_command){.op = VXC_OP_LIMIT_SET,
                                               .a = VXC_RESOURCE_NAMESPACE_BYTES,
                                               .b = 2 * VXC_USAGE_ITEM_BYTES});
-    assert_int_equal(join(h, session, "n", "")->code, VXC_ELIMIT);
+    if (fixture_format < VXC_FORMAT_HEADROOM) {
+        assert_int_equal(join(h, session, "n", "")->code, VXC_ELIMIT);
+    }
     assert_int_equal(start(h, session, "n", "m")->code, 0);
     assert_int_equal(harness_run(h, fixture_command(VXC_OP_MAP_CREATE, "m", NULL, NULL))->code,
                      VXC_ELIMIT); /* the node entry counts */

@@ -60,6 +60,11 @@ static void append(struct vxc_buffer *list, struct vxc_command command)
 
 /* ---- namespace bytes ---- */
 
+static bool has_headroom(const struct vxc_command *command)
+{
+    return vxc_op_info(command->op)->write_class == VXC_WRITE_SESSION;
+}
+
 static void each_item_is_charged_its_exact_cost_against_the_limit(void **state)
 {
     static const struct {
@@ -94,9 +99,11 @@ static void each_item_is_charged_its_exact_cost_against_the_limit(void **state)
 
         c.a = writes[i].a, c.b = writes[i].b;
         assert_int_equal(limit_bytes(h, total + writes[i].cost - 1), total);
-        assert_int_equal(run_as(h, session, c)->code, VXC_ELIMIT);
-        assert_ptr_equal(h->f.result.text, vxc_text_namespace_bytes);
-        assert_int_equal(limit_bytes(h, total + writes[i].cost), total);
+        if (!has_headroom(&c)) {
+            assert_int_equal(run_as(h, session, c)->code, VXC_ELIMIT);
+            assert_ptr_equal(h->f.result.text, vxc_text_namespace_bytes);
+            assert_int_equal(limit_bytes(h, total + writes[i].cost), total);
+        }
         assert_int_equal(run_as(h, session, c)->code, 0);
         total += writes[i].cost;
     }
@@ -133,6 +140,76 @@ static void a_namespace_above_its_limit_can_shrink(void **state)
     assert_int_equal(run(h, 0, VXC_OP_MAP_DESTROY, "m", NULL, NULL), 0);
     assert_int_equal(used(h), 0);
     vxc_buffer_free(&list);
+}
+
+/* Takes locks until the limit refuses one, and returns the bytes that they have added. */
+static uint64_t exhaust_headroom(struct harness *h, uint64_t session)
+{
+    static char name[VXC_NAME_SIZE_MAX];
+    const uint64_t before = used(h);
+    unsigned count = 0;
+
+    for (size_t size = sizeof name - 1; size >= 8; size /= 2) {
+        do {
+            (void)snprintf(name, size + 1, "%0*u", (int)size, count++);
+        } while (acquire(h, session, name, 1, 0)->code == 0);
+        assert_int_equal(h->f.result.code, VXC_ELIMIT);
+    }
+    return used(h) - before;
+}
+
+static void an_application_starts_in_a_full_namespace_within_a_bounded_headroom(void **state)
+{
+    struct harness *h = *state;
+    const uint64_t session = open_session(h, "app");
+    uint64_t full;
+
+    assert_int_equal(run(h, 0, VXC_OP_MAP_PUT, "cache", "k", "v"), 0);
+    full = limit_bytes(h, limit_bytes(h, AMPLE));
+    assert_int_equal(join(h, session, "n", "info")->code, 0);
+    assert_int_equal(add_registration(h, session, "orders", "n", 1, "")->code, 0);
+    assert_int_equal(run(h, session, VXC_OP_MAP_PUT, "__vertx.haInfo", "n", "{}"), 0);
+    (void)watch(h, session, VXC_WATCH_MEMBERS, NULL, NULL);
+    assert_int_equal(run(h, session, VXC_OP_MAP_PUT, "cache", "k", "vv"), VXC_ELIMIT);
+    assert_int_equal(run(h, session, VXC_OP_LOCK_CREATE, "kept", NULL, NULL), VXC_ELIMIT);
+    (void)exhaust_headroom(h, session);
+    assert_in_range(used(h) - full, VXC_USAGE_HEADROOM_BYTES_MIN - 2 * ITEM,
+                    VXC_USAGE_HEADROOM_BYTES_MIN);
+    for (char info[3 * ITEM] = "info"; strlen(info) < sizeof info - 1;) { /* close markers */
+        info[strlen(info)] = ' ';
+        assert_int_equal(run(h, session, VXC_OP_NODE_SET_INFO, NULL, NULL, info), 0);
+    }
+}
+
+static void the_headroom_begins_at_data_that_exceeds_a_lowered_limit(void **state)
+{
+    static const uint8_t value[VXC_USAGE_HEADROOM_BYTES_MIN * 3 / 4];
+    struct vxc_command put = fixture_command(VXC_OP_MAP_PUT, "cache", "a", NULL);
+    struct harness h;
+
+    (void)state;
+    fixture_format = VXC_FORMAT_HEADROOM - 1;
+    harness_open(&h);
+    fixture_format = VXC_FORMAT_LATEST;
+    put.value = vxc_slice(value, sizeof value);
+    assert_int_equal(harness_run(&h, put)->code, 0);
+    (void)limit_bytes(&h, 1);
+    assert_int_equal(exhaust_headroom(&h, open_session(&h, "old format")), 0);
+    (void)harness_run(&h, (struct vxc_command){.op = VXC_OP_UPGRADE, .a = VXC_FORMAT_HEADROOM});
+    for (int step = 0; step < 3; step++) { /* after the migration, a new limit and a removal */
+        const uint64_t session = open_session(&h, "app");
+
+        harness_restart(&h);
+        assert_in_range(exhaust_headroom(&h, session), VXC_USAGE_HEADROOM_BYTES_MIN - 4 * ITEM,
+                        VXC_USAGE_HEADROOM_BYTES_MIN);
+        (void)close_session(&h, session);
+        if (step == 0) {
+            (void)measure_again(&h, 2);
+        } else {
+            assert_int_equal(run(&h, 0, VXC_OP_MAP_CLEAR, "cache", NULL, NULL), 0);
+        }
+    }
+    harness_close(&h);
 }
 
 static void setting_a_limit_measures_the_usage_of_a_large_namespace_in_several_steps(void **state)
@@ -297,7 +374,7 @@ static void only_growth_past_the_limit_is_rejected_and_usage_matches_the_rows(vo
             assert_true(!c.is_exact || (used(h) > before && used(h) > limit));
             rejected++;
         } else {
-            assert_true(used(h) <= before || used(h) <= limit);
+            assert_true(used(h) <= before || used(h) <= limit || has_headroom(&command));
         }
         harness_forget(h);
         if (roll(&c, 40) == 0) {
@@ -314,7 +391,7 @@ static void only_growth_past_the_limit_is_rejected_and_usage_matches_the_rows(vo
         }
         assert_int_equal(measure_again(h, AMPLE), after);
     }
-    assert_true(rejected > 500);
+    assert_true(rejected > 300);
     vxc_buffer_free(&c.list);
 }
 
@@ -435,6 +512,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(each_item_is_charged_its_exact_cost_against_the_limit),
         TEST(a_namespace_above_its_limit_can_shrink),
+        TEST(an_application_starts_in_a_full_namespace_within_a_bounded_headroom),
+        cmocka_unit_test(the_headroom_begins_at_data_that_exceeds_a_lowered_limit),
         TEST(setting_a_limit_measures_the_usage_of_a_large_namespace_in_several_steps),
         TEST(deadlines_of_cleared_maps_do_not_accumulate),
         TEST(only_growth_past_the_limit_is_rejected_and_usage_matches_the_rows),
