@@ -5,7 +5,10 @@
  * half a commit, so apply does not wait because of it, and it grows while commits are fast.
  *
  * Writes add to the budget: each new TTL pays for one removal, so a sustained load cannot outrun
- * the removal, and is slowed by its full cost like any other. */
+ * the removal, and is slowed by its full cost like any other.
+ *
+ * While a client waits for a removal, each batch follows the previous one regardless of the budget,
+ * as fast as the primary's own commits allow. */
 #include "consensus/replica/internal.h"
 
 #include "base/minmax.h"
@@ -26,6 +29,8 @@ enum {
     COMMANDS_PER_ROW = 8,
     CREDIT_MS = 500, /* removal budget added by writes stays valid for one to two such periods */
     RETRY_MS = 100,
+    AWAITED_ROWS_PER_ITEM = 3,   /* a registration changes its row, its owner's and its address's */
+    AWAITED_BYTES_PER_ROW = 128, /* table memory, with a typical key */
     STALL_US_MAX =
         50000, /* how long a write may wait behind expired rows that are read from disk */
 };
@@ -167,11 +172,30 @@ static void propose_batch(void *data, const struct vxc_command *command)
     (void)propose(data, command); /* after a failure, the next plan selects these rows again */
 }
 
+/* The rows that may be removed now because a client waits for that. */
+static uint64_t awaited_rows(const struct vxc_replica *replica)
+{
+    const uint64_t batch = rows_per_removal_batch(replica);
+    const uint64_t changes = batch * AWAITED_ROWS_PER_ITEM;
+    const bool is_awaited = vxc_fsm_has_awaited_marks(replica->options.fsm) ||
+                            vxc_replica_has_write_waiting_for(replica, VXC_WAIT_QUOTA) ||
+                            vxc_replica_has_write_waiting_for(replica, VXC_WAIT_RECLAIM);
+
+    return is_awaited && !VXC_PLANTED(awaited_removal_is_paced) &&
+                   !replica->write_behind.no_space &&
+                   !vxc_write_behind_is_congested(&replica->write_behind, changes,
+                                                  changes * AWAITED_BYTES_PER_ROW)
+               ? batch
+               : 0;
+}
+
 static void propose_row_removals(struct vxc_replica *replica, uint64_t now_ms)
 {
     struct vxc_replica_row_removal_budget *e = &replica->reclaim;
     const uint64_t batch = rows_per_removal_batch(replica);
-    const uint64_t budget = VXC_PLANTED(expiry_without_budget) ? UINT64_MAX : e->budget_rows;
+    const uint64_t budget = VXC_PLANTED(expiry_without_budget)
+                                ? UINT64_MAX
+                                : vxc_max_u64(e->budget_rows, awaited_rows(replica));
     const uint64_t rows = vxc_min_u64(vxc_min_u64(budget, rows_within_read_time_limit(replica)),
                                       vxc_min_u64(batch + e->earned_rows, BATCHES_MAX * batch));
 

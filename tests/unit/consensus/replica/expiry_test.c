@@ -184,6 +184,52 @@ static void a_write_waits_for_the_quota_that_expired_entries_free(void **state)
     drain_and_destroy(&c);
 }
 
+static void a_write_that_waits_for_the_quota_does_not_wait_for_a_slow_follower(void **state)
+{
+    struct cluster c;
+    const uint64_t id = start(&c, 3);
+    struct vxc_replica *replica = c.worlds[id].replica;
+    const struct vxc_held_write write = {.write_class = VXC_WRITE_GROWTH, .size = 1};
+
+    (void)state;
+    stalled = c.worlds[another(&c, id)].store;
+    turns(&c, 10);
+    replica->options.quota_bytes = vxc_fsm_quota_used(c.worlds[id].fsm) / 10;
+    assert_true(vxc_replica_write_must_wait(replica, &write));
+    for (int i = 0; vxc_replica_write_must_wait(replica, &write); i++) {
+        assert_in_range(i, 0, TURNS_S);
+        cluster_turn(&c);
+    }
+    assert_int_equal(vxc_replica_preview_admission(replica, write.size), VXC_ACCEPT);
+    drain_and_destroy(&c);
+}
+
+static void only_exact_growth_waits_at_the_quota_and_also_for_earlier_writes(void **state)
+{
+    const unsigned key = ROWS;
+    const struct vxc_command replacement = {.op = VXC_OP_MAP_PUT,
+                                            .name = vxc_slice_of_string("bulk"),
+                                            .key = vxc_slice(&key, sizeof key),
+                                            .value = vxc_slice_of_string("w")};
+    struct vxc_held_write write = {.write_class = VXC_WRITE_GROWTH, .size = 100};
+    struct cluster c;
+    struct world *world = &c.worlds[start(&c, 1)];
+
+    (void)state;
+    stalled = world->store;
+    put_many(world, key, 1, 0);
+    turns(&c, 10);
+    world->replica->options.quota_bytes = vxc_fsm_quota_used(world->fsm);
+    write.command = &replacement;
+    assert_false(vxc_replica_write_must_wait(world->replica, &write));
+    write = (struct vxc_held_write){.write_class = VXC_WRITE_GROWTH, .size = VXC_MIB};
+    assert_false(vxc_replica_write_must_wait(world->replica, &write)); /* it is rejected */
+    write.follows_writes = true;
+    assert_true(vxc_replica_write_must_wait(world->replica, &write));
+    stalled = NULL;
+    drain_and_destroy(&c);
+}
+
 static void the_expiry_backlog_stays_bounded_under_sustained_load(void **state)
 {
     enum { PER_TURN = 1500, TURNS = 40 };
@@ -299,6 +345,8 @@ int main(void)
         cmocka_unit_test(a_new_primary_is_ready_before_all_expiry_events_are_sent),
         cmocka_unit_test(an_idle_cluster_removes_marked_rows_across_a_failover),
         cmocka_unit_test(a_write_waits_for_the_quota_that_expired_entries_free),
+        cmocka_unit_test(a_write_that_waits_for_the_quota_does_not_wait_for_a_slow_follower),
+        cmocka_unit_test(only_exact_growth_waits_at_the_quota_and_also_for_earlier_writes),
         cmocka_unit_test(the_expiry_backlog_stays_bounded_under_sustained_load),
         cmocka_unit_test(expiry_keeps_up_with_regular_write_bursts_without_extra_checkpoints),
         cmocka_unit_test(expired_rows_are_removed_while_a_commit_lacks_disk_space),
