@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -26,7 +27,7 @@ final class MemberWatch implements WatchListener {
     private final Sessions sessions;
     private final Membership members;
     private final NodeDirectory directory;
-    private final Runnable beforeLeave;
+    private final Consumer<String> beforeLeave;
     private final CompletableFuture<Void> loaded = new CompletableFuture<>();
     private List<WatchEvent> buffered = new ArrayList<>(); // while a view is awaited, else null; replaced by a resync
     private boolean joined;
@@ -34,7 +35,7 @@ final class MemberWatch implements WatchListener {
 
     /** @param beforeLeave runs before listeners learn that a node has left */
     MemberWatch(VxcNodes registry, Sessions sessions, Membership members, NodeDirectory directory,
-            Runnable beforeLeave) {
+            Consumer<String> beforeLeave) {
         this.registry = registry;
         this.sessions = sessions;
         this.members = members;
@@ -116,7 +117,7 @@ final class MemberWatch implements WatchListener {
     private void apply(WatchEvent event) {
         sessions.assertDispatcher();
         if (event.type() == WatchEvent.Type.NODE_LEFT) {
-            beforeLeave.run();
+            beforeLeave.accept(event.name());
             directory.remove(event.name());
         }
         if (event.type() == WatchEvent.Type.NODE_JOINED) {

@@ -173,7 +173,7 @@ final class NodeSession implements ClientListener, Lifecycle.Actions {
         epoch = client.epoch();
         String obsoleteMap = obsoleteMap(session);
         CompletionStage<Void> addresses = node.registrations.sessionStarted();
-        return new MemberWatch(node.registry(), node.sessions, node.members, node.directory, node.registrations::flush)
+        return new MemberWatch(node.registry(), node.sessions, node.members, node.directory, node.registrations::left)
                 .start(attempts, () -> node.registry().joinWithView(node.id(), info(), obsoleteMap))
                 .thenCompose(done -> {
                     clusterId = cluster;

@@ -7,12 +7,14 @@ import io.bop.vxc.vertx.node.AddressList.Change;
 import io.vertx.core.spi.cluster.RegistrationInfo;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -48,6 +50,9 @@ final class Registrations {
     private final Routes routes;
     private final Set<String> urgent = new LinkedHashSet<>();
     private final Set<String> coalesced = new LinkedHashSet<>();
+    private final Predicate<String> isMember;
+    private final Set<String> departed = new HashSet<>(); // former members whose consumers are still listed
+    private Set<String> disconnected = Collections.emptySet();
     private boolean timerSet;
     private boolean wantsAll;
     private int pruneAt = PRUNE_AT_MIN;
@@ -62,6 +67,7 @@ final class Registrations {
         this.outage = outage;
         own = new OwnRegistrations(dispatcher, client, sessions, node.config().timeoutMs());
         cache = new AddressCache(self, client, sessions, this::changed);
+        isMember = id -> node.members.isMember(id);
         routes = new Routes(node.vertx(), host);
     }
 
@@ -172,13 +178,50 @@ final class Registrations {
 
     /** Sets the other nodes whose consumers {@linkplain Routes rank last}. */
     void setDisconnected(Set<String> nodes) {
-        routes.setDisconnected(nodes, changed -> {
-            for (String address : cache.addresses()) {
-                AddressList list = cache.get(address);
-                if (list != null && !Collections.disjoint(list.nodes(), changed)) {
-                    urgent.add(address);
-                }
+        disconnected = nodes;
+        rank();
+    }
+
+    /** A node with very many consumers leaves before they are all removed. Until then they rank last. */
+    void left(String node) {
+        if (isListed(node) && departed.add(node)) {
+            rank();
+            awaitRemoval(node);
+        }
+        flush();
+    }
+
+    private void awaitRemoval(String node) {
+        sessions.dispatchAfter(COALESCE_MS, () -> {
+            if (isListed(node) && !isMember.test(node)) {
+                awaitRemoval(node);
+            } else {
+                departed.remove(node);
+                rank();
             }
+        });
+    }
+
+    private boolean isListed(String node) {
+        return !addressesOf(Collections.singleton(node)).isEmpty();
+    }
+
+    private List<String> addressesOf(Set<String> nodes) {
+        List<String> found = new ArrayList<>();
+        for (String address : cache.addresses()) {
+            AddressList list = cache.get(address);
+            if (list != null && !Collections.disjoint(list.nodes(), nodes)) {
+                found.add(address);
+            }
+        }
+        return found;
+    }
+
+    private void rank() {
+        Set<String> last = new HashSet<>(disconnected);
+        last.addAll(departed);
+        routes.setDisconnected(last, changed -> {
+            urgent.addAll(addressesOf(changed));
             flush();
         });
     }
@@ -203,7 +246,7 @@ final class Registrations {
     }
 
     /** Delivers the urgent updates. */
-    void flush() {
+    private void flush() {
         sessions.assertDispatcher();
         while (!urgent.isEmpty()) {
             String address = urgent.iterator().next();

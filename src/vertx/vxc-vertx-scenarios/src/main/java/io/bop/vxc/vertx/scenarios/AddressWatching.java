@@ -3,6 +3,7 @@ package io.bop.vxc.vertx.scenarios;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bop.vxc.Registration;
 import io.bop.vxc.VxcClient;
 import io.bop.vxc.VxcError;
 import io.bop.vxc.testing.Vxcd;
@@ -105,6 +106,21 @@ public abstract class AddressWatching extends Scenario {
                 && receiver.manager.getNodes().contains(sender.id()));
         awaitWatches(1);
         assertFollowsMove("service", consumer);
+    }
+
+    /** Another session owns the consumer, which keeps it listed as during the removal of a very large node. */
+    @Test
+    void sendsAvoidTheRemainingConsumersOfADepartedNode() {
+        joinSender();
+        use("service");
+        Node departing = joinOnly(server.endpoint());
+        Wait.of(operator.openSession(Wait.HANG_MS));
+        Wait.of(operator.registrations().add("service", new Registration(departing.id(), 1, new byte[0])));
+        departing.close();
+        Wait.until("the sender sees it leave", () -> sender.heard("left", departing));
+        for (int i = 0; i < COUNT; i++) {
+            assertEquals(receiver.id(), sender.ask("service"));
+        }
     }
 
     @Test
