@@ -3,13 +3,14 @@
 add_library(simulator OBJECT main.c world.c disk.c files.c heap.c device.c fatal.c node.c conn.c
     deltas.c peers.c client.c load.c faults.c images.c members.c users.c witness.c versions.c queues.c check.c
     cluster_time.c commits.c history.c epochs.c lag.c beliefs.c ordering.c pipeline.c table_seed.c tcp.c
-    replay.c retention.c
-    leases/faults.c leases/scenario.c limited/scenario.c limited/tenant.c space/scenario.c space/writer.c
+    replay.c retention.c tenancy.c
+    leases/faults.c leases/scenario.c limited/departure.c limited/scenario.c limited/tenant.c
+    space/scenario.c space/writer.c
     access/callers.c access/kinds.c access/ledger.c access/policy.c access/request.c access/verdict.c
     discovery/host.c discovery/ledger.c discovery/operator.c discovery/scenario.c
     sites/disaster.c sites/failover.c sites/layout.c sites/request.c sites/scenario.c sites/switchover.c
     sites/survivors.c sites/verdict.c
-    ../unit/fsm/model.c ../unit/fsm/model_cluster.c ../unit/fsm/model_lock.c
+    ../unit/fsm/model.c ../unit/fsm/model_cluster.c ../unit/fsm/model_limit.c ../unit/fsm/model_lock.c
     ../unit/fsm/model_registration.c ../unit/fsm/model_query.c)
 target_include_directories(simulator PRIVATE ${PROJECT_SOURCE_DIR}/tests)
 target_link_libraries(simulator PUBLIC fsm_recipients vxc_node vxc_client vxc_consensus vxc_fsm vxc_wire vxc_snapshot

@@ -464,18 +464,18 @@ static bool has_right_view(struct world *world, unsigned client, const struct ev
 {
     struct follower *follower = &world->check->followers[client];
     const struct event_seen *event = &events[follower->at];
+    struct history *history = history_of(&world->clients_of[client]);
 
-    if (event->address == 0) { /* a list omits the nodes that are marked when it is sent */
-        return hash_of_members(notice->view) == (deltas_wanted(client) ? 0 : event->list) ||
-               history_marks_sessions(world);
+    if (event->address == 0) {
+        return hash_of_members(notice->view) == (deltas_wanted(client) ? 0 : event->list);
     }
     if (event->delta == 0 || deltas_wanted(client)) {
         return hash_of_list(notice->view) == (event->delta != 0 ? event->delta : event->list);
     }
-    /* The history has no changes from after the end of the session, and no list for a mark. */
+    /* The history has no changes from after the end of the session. */
     return cover(follower, events, count, hash_of_list(notice->view)) ||
-           history_marks_sessions(world) ||
-           !history_has_session(history_of(&world->clients_of[client]), follower->session);
+           history_had_marked_list(history, event, hash_of_list(notice->view)) ||
+           !history_has_session(history, follower->session);
 }
 
 /* Does a later list of the same address follow? It has all that this one tells, and may be told

@@ -5,6 +5,8 @@
 #include "fsm/cluster/site.h"
 #include "fsm/expiry/expiry.h"
 #include "fsm/expiry/reclaim.h"
+#include "fsm/tenants/limit.h"
+#include "fsm/tenants/shortfall.h"
 #include "queues.h"
 #include "replay.h"
 #include "sites/sites.h"
@@ -27,6 +29,11 @@ struct session_events {
     size_t count, room;
 };
 
+/* The list of an address just after a mark has hidden registrations. No event has it. */
+struct marked_list {
+    uint64_t index, address, list;
+};
+
 struct history {
     struct world *world;
     struct entry *last;
@@ -47,6 +54,8 @@ struct history {
     struct queues *queues;
     struct session_events *sessions; /* by session id, rising */
     size_t session_count, session_room;
+    struct vxc_buffer addresses;    /* of the events so far, each as u32 length + bytes */
+    struct vxc_buffer marked_lists; /* struct marked_list */
 };
 
 /* ---- outcomes ---- */
@@ -232,6 +241,53 @@ static uint64_t hash_of_list(uint64_t hash, struct vxc_slice view)
     return hash;
 }
 
+static void note_address(struct history *h, struct vxc_slice name)
+{
+    struct vxc_slice rest = vxc_buffer_slice(&h->addresses);
+    struct vxc_slice known;
+
+    while (vxc_list_next(&rest, &known) == 0) {
+        if (vxc_slice_equal(known, name)) {
+            return;
+        }
+    }
+    vxc_check(vxc_buffer_put_bytes(&h->addresses, name) == 0);
+}
+
+static void note_marked_lists(struct history *h, const struct vxc_command *c)
+{
+    struct vxc_slice rest = vxc_buffer_slice(&h->addresses);
+    struct vxc_command get = {.op = VXC_OP_REGISTRATION_GET};
+    struct vxc_result result;
+
+    if (!history_marks_sessions(h->world) ||
+        (c->op != VXC_OP_SESSION_CLOSE && c->op != VXC_OP_SESSION_EXPIRE &&
+         c->op != VXC_OP_NODE_LEAVE && c->op != VXC_OP_REGISTRATION_RESYNC)) {
+        return;
+    }
+    while (vxc_list_next(&rest, &get.name) == 0) {
+        vxc_fsm_query(h->fsm, &get, &result);
+        const struct marked_list marked = {.index = h->applied,
+                                           .address = witness_hash(get.name),
+                                           .list = hash_of_list(0, result.value)};
+
+        vxc_check(vxc_buffer_append(&h->marked_lists, &marked, sizeof marked) == 0);
+    }
+}
+
+bool history_had_marked_list(const struct history *h, const struct event_seen *event, uint64_t list)
+{
+    const struct marked_list *lists = (const void *)h->marked_lists.data;
+
+    for (size_t i = h->marked_lists.size / sizeof *lists;
+         i-- > 0 && lists[i].index >= event->index;) {
+        if (lists[i].address == event->address && lists[i].list == list) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void on_received(void *data, const struct received_event *e)
 {
     const bool of_address = e->type == VXC_EVENT_REGISTRATIONS;
@@ -246,6 +302,9 @@ static void on_received(void *data, const struct received_event *e)
     }
     if (e->kind == 0) {
         return;
+    }
+    if (of_address) {
+        note_address(h, e->name);
     }
     s = events_of(h, e->session);
     if (s->count == s->room) {
@@ -390,6 +449,23 @@ static void check_removal(struct history *h, const struct vxc_command *c)
     }
 }
 
+/* The model accepts that a write waits for marked rows, because it has none. */
+static void check_limit(struct history *h, const struct vxc_command *c, const struct vxc_result *r)
+{
+    struct vxc_limit_view limit;
+
+    h->world->counts.limit_refusals += r->text == vxc_text_namespace_bytes && !r->replayed;
+    if (r->text != vxc_text_removal_pending) {
+        return;
+    }
+    h->world->counts.shortfalls++;
+    if (!vxc_fsm_namespace_limit(h->fsm, c->namespace_id, &limit) ||
+        (int64_t)limit.used + model_growth(h->model, c) <= (int64_t)limit.limit) {
+        sim_violation(h->world, "limit: %s at entry %" PRIu64 " fits, but must wait",
+                      vxc_op_name(c->op), h->applied);
+    }
+}
+
 static void on_result(void *data, uint32_t position, const struct vxc_result *result)
 {
     struct history *h = data;
@@ -412,6 +488,7 @@ static void on_result(void *data, uint32_t position, const struct vxc_result *re
     if (result->code == 0 && !result->replayed) {
         expire_if_overdue(h, c);
     }
+    check_limit(h, c, result);
     ask_model(h, c, result);
     h->world->counts.withdrawals +=
         c->op == VXC_OP_SESSION_EXPIRE && c->flags == VXC_COMMAND_WITHDRAW;
@@ -427,6 +504,7 @@ static void on_result(void *data, uint32_t position, const struct vxc_result *re
     if (result->code == 0 && !result->replayed) {
         versions_note(h->versions, h->applied, position + 1, c, result);
     }
+    note_marked_lists(h, c); /* last, because a query invalidates the result */
 }
 
 /* ---- replay ---- */
@@ -515,6 +593,9 @@ bool history_marks_sessions(const struct world *world)
 
 uint64_t history_removal_items(const struct world *world)
 {
+    if (world->options.workload == SIM_WORKLOAD_LIMITED) {
+        return VXC_REAP_ROWS_PER_ENTRY / 2;
+    }
     return history_marks_sessions(world) ? 2 : VXC_REMOVAL_ITEMS_PER_ENTRY;
 }
 

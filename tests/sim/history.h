@@ -74,5 +74,8 @@ bool history_has_backlog(const struct history *history); /* of expired or marked
  * mark. */
 uint64_t history_removal_items(const struct world *world);
 bool history_marks_sessions(const struct world *world);
+/* Whether a mark has given the address of `event` this list, at that event or later. */
+bool history_had_marked_list(const struct history *history, const struct event_seen *event,
+                             uint64_t list);
 
 #endif

@@ -370,6 +370,14 @@ void node_pause(struct node *node, uint64_t duration_ns)
     node->paused_until_ns = node->world->now_ns + duration_ns;
 }
 
+void node_use_default_apply_work(struct node *node)
+{
+    if (node->row_us == 0) {
+        node->replica->options.apply_work = VXC_APPLY_WORK_PER_TURN;
+        vxc_fsm_limit_work(node->fsm, VXC_APPLY_WORK_PER_TURN);
+    }
+}
+
 void node_slow_down_apply(struct node *node, uint64_t row_us)
 {
     node->row_us = row_us;
@@ -583,15 +591,19 @@ static void options_of(void *data, uint64_t id, const char **site, uint32_t *exp
 }
 
 /* A cluster of the data workload usually begins in an old format, as if an earlier release had
- * founded it, and may migrate only after up to 3 s. Until then it must serve nothing. */
+ * founded it, and may migrate only after up to 3 s. Until then it must serve nothing, unless that is
+ * the format of the last release, which every fifth seed has. */
 static unsigned member_format(void *data, uint64_t id)
 {
     const struct world *world = ((const struct node *)data)->world;
 
     (void)id;
-    return world->options.workload == SIM_WORKLOAD_DATA && world->now_ns < world->seed % 4 * SIM_S
-               ? VXC_FORMAT_INITIAL + (unsigned)(world->seed / 4 % (VXC_FORMAT_SERVED_MIN - 1))
-               : VXC_FORMAT_LATEST;
+    if (world->options.workload != SIM_WORKLOAD_DATA || world->now_ns >= world->seed % 4 * SIM_S) {
+        return VXC_FORMAT_LATEST;
+    }
+    return world->seed % 5 == 3
+               ? VXC_FORMAT_SERVED_MIN
+               : VXC_FORMAT_INITIAL + (unsigned)(world->seed / 4 % (VXC_FORMAT_SERVED_MIN - 1));
 }
 
 __typeof__(vxc_replica_next_entry_expiry_flags) __real_vxc_replica_next_entry_expiry_flags,

@@ -171,6 +171,8 @@ bool node_is_hung(const struct node *node);
 void node_wait_for_disk(struct node *node);
 /* Sets `row_us`, and shortens its turns so that they do not delay heartbeats. */
 void node_slow_down_apply(struct node *node, uint64_t row_us);
+/* Lifts the low work limit of most nodes, unless apply is slowed down. */
+void node_use_default_apply_work(struct node *node);
 void node_set_rate(struct node *node, uint64_t per_mille);
 uint64_t node_clock_ms(const struct node *node);
 struct moment nodes_now(const struct world *world);

@@ -4,6 +4,7 @@
 #include "base/minmax.h"
 #include "consensus/policy/admission.h"
 #include "ordering.h"
+#include "tenancy.h"
 #include "wire/message.h"
 #include "world.h"
 
@@ -29,6 +30,8 @@ enum {
     OVERLOAD_INTERVAL_MS = 20,
     BURST_REQUESTS = 60,
     BURST_LARGE_PER_MILLE = 750, /* so that the responses of a burst exceed the cache */
+    MULTIMAP_VALUES = 40,        /* more than one write may remove for itself */
+    MULTIMAP_VALUE_SIZE = 200,
 };
 
 /* The offered load. Large values dominate the cost of a seed, so most seeds have few. */
@@ -50,6 +53,7 @@ struct call {
     struct pipeline *pipeline;
     struct submission submission;
     uint64_t submitted_ns;
+    bool is_forbidden;
 };
 
 struct pipeline {
@@ -58,8 +62,9 @@ struct pipeline {
     unsigned interval_ms;
     uint64_t overload_bytes_per_s;
     bool is_stopped;
-    bool is_opening;          /* a session */
-    bool has_large_values;    /* it has submitted them in this session */
+    bool is_opening;       /* a session */
+    bool has_large_values; /* it has submitted them in this session */
+    bool has_multimap_values;
     TAILQ_HEAD(, call) calls; /* pending, oldest first */
     uint64_t written_ns;
 
@@ -158,7 +163,12 @@ static void on_reply(void *data, const struct vxc_reply *reply)
     sim_trace(world, SIM_TRACE_REPLY, p->client.number, reply->sequence, (uint64_t)-reply->code,
               reply->index);
     ordering_on_reply(&p->client, &call->submission, reply);
-    if (reply->code != 0) {
+    if (call->is_forbidden && reply->code == 0) {
+        sim_violation(world, "access: the pipelined client writes without permission");
+    }
+    if (call->is_forbidden && reply->code == VXC_EDENIED) {
+        world->counts.pipelined_denials++;
+    } else if (reply->code != 0 && !(reply->code == VXC_ELIMIT && tenancy_applies(world))) {
         world->counts.pipeline_failures++;
         note_unserved(p, call->submitted_ns, reply->message);
     } else {
@@ -176,25 +186,19 @@ static struct vxc_bytes draw_value(struct stream *s, size_t size)
     return vxc_bytes(bytes + sim_draw(s, VARIANTS), size);
 }
 
-/* The keys below LARGE_KEYS have large values. */
-static void submit(struct pipeline *p, int operation, uint64_t key, size_t value_size)
+static void submit_request(struct pipeline *p, const struct vxc_request *r, uint64_t key)
 {
     struct world *world = p->client.world;
     struct call *call = sim_must(malloc(sizeof *call));
-    const char key_text = (char)('a' + key);
-    struct vxc_request r = vxc_request(operation);
     struct vxc_error err = {0};
     int rv;
 
-    r.name = vxc_text("p");
-    r.key = vxc_bytes(&key_text, 1);
-    if (operation == VXC_CALL_MAP_REMOVE) {
-        r.flags = VXC_REQUEST_WANT_OLD;
-    } else if (operation != VXC_CALL_MAP_GET) {
-        r.value = draw_value(&world->pipelined, value_size);
-    }
-    *call = (struct call){.pipeline = p, .submitted_ns = world->now_ns};
-    rv = ordering_submit(&p->client, &r, TIMEOUT_MS, &call->submission, call, on_reply, &err);
+    *call =
+        (struct call){.pipeline = p,
+                      .submitted_ns = world->now_ns,
+                      .is_forbidden = !vxc_slice_has_prefix(vxc_slice(r->name.data, r->name.size),
+                                                            vxc_slice_of_string(TENANCY_PREFIX))};
+    rv = ordering_submit(&p->client, r, TIMEOUT_MS, &call->submission, call, on_reply, &err);
     if (rv != 0) {
         if (rv != VXC_EBUSY) {
             sim_violation(world, "the core refuses a pipelined request: %s", err.text);
@@ -203,9 +207,48 @@ static void submit(struct pipeline *p, int operation, uint64_t key, size_t value
         free(call);
         return;
     }
-    sim_trace(world, SIM_TRACE_SUBMIT, p->client.number, (uint64_t)operation, key, 0);
+    sim_trace(world, SIM_TRACE_SUBMIT, p->client.number, (uint64_t)r->operation, key, 0);
     TAILQ_INSERT_TAIL(&p->calls, call, link);
     world->counts.pipelined++;
+}
+
+/* The keys below LARGE_KEYS have large values. */
+static void submit(struct pipeline *p, int operation, uint64_t key, size_t value_size)
+{
+    const char key_text = (char)('a' + key);
+    struct vxc_request r = vxc_request(operation);
+
+    r.name = vxc_text(TENANCY_PREFIX);
+    r.key = vxc_bytes(&key_text, 1);
+    if (operation == VXC_CALL_MAP_REMOVE) {
+        r.flags = VXC_REQUEST_WANT_OLD;
+    } else if (operation != VXC_CALL_MAP_GET) {
+        r.value = draw_value(&p->client.world->pipelined, value_size);
+    }
+    submit_request(p, &r, key);
+}
+
+static void submit_forbidden(struct pipeline *p)
+{
+    struct vxc_request r = vxc_request(VXC_CALL_MAP_PUT);
+
+    r.name = r.key = r.value = vxc_text("forbidden");
+    submit_request(p, &r, 0);
+}
+
+/* Fills a key of a multimap, or removes it. In seeds with marks, its rows then keep their space. */
+static void submit_multimap_change(struct pipeline *p)
+{
+    uint8_t value[MULTIMAP_VALUE_SIZE] = {0};
+    struct vxc_request r =
+        vxc_request(p->has_multimap_values ? VXC_CALL_MULTIMAP_REMOVE_KEY : VXC_CALL_MULTIMAP_PUT);
+
+    r.name = r.key = vxc_text(TENANCY_PREFIX);
+    r.value = p->has_multimap_values ? r.value : vxc_bytes(value, sizeof value);
+    for (; value[0] < (p->has_multimap_values ? 1 : MULTIMAP_VALUES); value[0]++) {
+        submit_request(p, &r, value[0]);
+    }
+    p->has_multimap_values = !p->has_multimap_values;
 }
 
 static size_t large_size(uint64_t key)
@@ -244,13 +287,19 @@ static void submit_batch(struct pipeline *p, struct stream *s)
 {
     const bool is_burst = sim_chance(s, p->profile.burst_per_mille);
     const unsigned large_per_mille = is_burst ? BURST_LARGE_PER_MILLE : p->profile.large_per_mille;
+    const bool is_tenant = tenancy_applies(p->client.world) && tenancy_step(&p->client);
 
+    if (is_tenant && sim_chance(s, 250)) {
+        submit_multimap_change(p);
+    }
     for (unsigned key = 0; key < LARGE_KEYS && large_per_mille > 0 && !p->has_large_values; key++) {
         submit(p, VXC_CALL_MAP_PUT, key, large_size(key));
     }
     p->has_large_values |= large_per_mille > 0;
     for (unsigned n = is_burst ? BURST_REQUESTS : p->profile.batch; n > 0; n--) {
-        if (sim_chance(s, large_per_mille)) {
+        if (is_tenant && sim_chance(s, 100)) {
+            submit_forbidden(p);
+        } else if (sim_chance(s, large_per_mille)) {
             submit_large(p, s);
         } else {
             submit_small(p, s);
@@ -411,6 +460,9 @@ bool pipeline_is_covered(const struct sim_counts *counts, enum sim_workload work
             sim_has_occurred(counts->admission_refusals, "admission_refusals") && is_covered;
         is_covered =
             sim_has_occurred(counts->full_disk_refusals, "full_disk_refusals") && is_covered;
+        is_covered = sim_has_occurred(counts->limit_refusals, "limit_refusals") && is_covered;
+        is_covered = sim_has_occurred(counts->shortfalls, "shortfalls") && is_covered;
+        is_covered = sim_has_occurred(counts->pipelined_denials, "pipelined_denials") && is_covered;
     }
     return is_covered;
 }

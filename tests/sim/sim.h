@@ -171,6 +171,9 @@ struct sim_counts {
 #define SIM_PIPELINE_COUNTS(X)                                                                     \
     X(pipelined, "pipelined")                                                                      \
     X(pipeline_failures, "pipeline_failures")                                                      \
+    X(limit_refusals, "limit_refusals")                                                            \
+    X(shortfalls, "shortfalls")                                                                    \
+    X(pipelined_denials, "pipelined_denials")                                                      \
     X(cache_refusals, "cache_refusals")                                                            \
     X(admission_refusals, "admission_refusals")                                                    \
     X(full_disk_refusals, "full_disk_refusals")                                                    \

@@ -2,6 +2,7 @@
 
 #include "base/minmax.h"
 #include "consensus/replica/internal.h"
+#include "departure.h"
 #include "sim/commits.h"
 #include "sim/pipeline.h"
 #include "sim/world.h"
@@ -301,4 +302,7 @@ void limited_run(struct world *world)
         run_tenants(&run);
     }
     check_recovery(&run);
+    if (!is_shared(run.limit)) {
+        departure_run(world, limit_names[run.limit], PAUSE_MS_MAX);
+    }
 }
