@@ -174,10 +174,10 @@ public abstract class Access extends Scenario {
         }
         users.vxc("limit", "set", "namespace-bytes", "shop", "1");
         failure(shop.putting("m", "k", "v"), 0, "ELIMIT", "namespace-bytes");
-        failure(shop.consuming("added"), 0, "ELIMIT");
-        failure(Node.joining(second), 0, "ELIMIT", "namespace-bytes");
-        users.vxc("limit", "remove", "namespace-bytes", "shop");
-        Wait.until("the registration is repeated", () -> other.isAnsweredBy(shop, "added"));
+        Node next = join(second); // what its session owns has headroom
+        next.consume("added");
+        of(next.locking("cleanup", 0));
+        assertEquals(next.id(), other.ask("added"));
         assertFalse(other.heard("left", shop));
     }
 

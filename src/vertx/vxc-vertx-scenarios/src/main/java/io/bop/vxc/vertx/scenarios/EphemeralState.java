@@ -78,7 +78,6 @@ public abstract class EphemeralState extends Scenario {
         of(first.putting("run.jobs", "large", new byte[64 << 10]));
         first.close();
         new Users(folder, "--endpoints", server.endpoint()).vxc("limit", "set", "namespace-bytes", "shop", "64KiB");
-        failure(Node.joining(shop.copy()), 0, "ELIMIT", "namespace-bytes");
         assertCleared(join(ephemeral(shop)));
     }
 
