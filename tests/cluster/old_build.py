@@ -14,7 +14,7 @@ from typing import NamedTuple
 
 LIB = Path(__file__).resolve().parent.parent / "lib"
 PROGRAMS = ("vxc", "vxcd")
-PEER_VERSION, STATE_FORMAT = "8", 7  # of this build
+PEER_VERSION, STATE_FORMAT = "9", 8  # of this build
 
 
 class Release(NamedTuple):

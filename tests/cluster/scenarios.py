@@ -5,10 +5,12 @@ Each is a function over a Test (run): `t.cluster`, `t.network`, `t.history`; `wh
 the clients' history is linearizable, and all nodes have the same state.
 """
 import functools
+import hashlib
 import json
 import os
 import re
 import signal
+import struct
 import subprocess
 from pathlib import Path
 from typing import Any
@@ -277,6 +279,43 @@ def serves_client_of(t, programs):
     t.check("a client of the other build is served", done.returncode == 0, done.stderr)
 
 
+def live_bytes(path):
+    """Of a log segment, only the header and its own units (docs/reference/format.md). A recycled segment has
+    old contents after them."""
+    content = path.read_bytes()
+    if path.suffix != ".log":
+        return content
+    end = 4096
+    while content[end:end + 4] == b"VXCU" and content[end + 32:end + 40] == content[48:56]:
+        end += struct.unpack_from("<I", content, end + 8)[0]
+    return content[:end]
+
+
+def file_digests(node):
+    """Leaves out the files that every start rewrites (docs/reference/format.md, Identity and Clock)."""
+    rewritten = ("node", "clean", "spare", "clock", "lock", "lock.mdb")
+    data = Path(node.disk.path, "data")
+    return {str(path.relative_to(data)): hashlib.sha256(live_bytes(path)).hexdigest()
+            for path in data.rglob("*") if path.is_file() and path.name not in rewritten}
+
+
+def refuses_migrated_state(t, node):
+    """The release is started as a member, so it could mistake the state for a damaged one and replace it."""
+    node.stop()
+    before = file_digests(node)
+    node.programs = t.cluster.old_programs
+    node.start()
+    node.expected_down = True
+    status = node.process.wait(timeout=HANG_SECONDS)
+    log = node.log_text()[node.log_start:]
+    t.check("the older build refuses a migrated state", status == 6 and " a newer " in log, log.strip())
+    changed = sorted({name for name, _ in before.items() ^ file_digests(node).items()})
+    t.check("the refusal changes no data", not changed, " ".join(changed))
+    node.programs = t.cluster.programs
+    node.start()
+    t.caught_up(node)
+
+
 def await_state_format(t, state_format):
     for node in t.cluster.nodes.values():
         eventually(lambda node=node: t.cluster.status_of(node)["state_format"] == state_format,
@@ -300,7 +339,9 @@ def upgrade(t):
     change_in_turn(t, t.random.sample(nodes, len(nodes)), new, [])
     await_state_format(t, STATE_FORMAT)
     serves_client_of(t, old)
-    if t.cluster.release.state_format == STATE_FORMAT:
+    if t.cluster.release.state_format < STATE_FORMAT:
+        refuses_migrated_state(t, t.random.choice(nodes))
+    else:
         change_in_turn(t, t.random.sample(nodes, len(nodes)), old, [])
         t.check("a fully upgraded cluster can be downgraded", True)
 

@@ -87,7 +87,7 @@ upgrade_held_cluster() {
     for id in 1 2; do member_stop "$id"; done
     for id in 1 2 3; do member_start "$id"; done
     check 'after a stop of all members, this build has their data' diff "$work/expected" <(contents new)
-    check 'in the current format' eventually all_have_format 7
+    check 'in the current format' eventually all_have_format 8
     members_are_alike 'after the upgrade'
 }
 

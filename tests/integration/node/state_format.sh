@@ -11,6 +11,10 @@ logs_no_migration() { # LOG…
     ! grep state_format_migrated "$@"
 }
 
+format_of() { # SNAPSHOT
+    vxc snapshot inspect "$1" -o json | jq -r '"\(.state_format) \(.oldest_release)"'
+}
+
 writes_under_a_lock() {
     # shellcheck disable=SC2016 # the command expands it
     vxc -q lock run l -- sh -c 'echo "{\"if\": [{\"lock\": \"l\", \"token\": $VERTX_CLUSTER_FENCING_TOKEN}],
@@ -24,13 +28,26 @@ vxc -q map put m k v
 check 'a new node logs no migration' logs_no_migration "$node_log"
 node_kill
 rm -r "$work/new/state" # as if it was killed before the first commit
-node_start "$work/new" --state-format 7
-equal 'it replays its log, and accepts a hold of format 7' v "$(vxc map get m k)"
+node_start "$work/new" --state-format 8
+equal 'it replays its log, and accepts a hold of its format' v "$(vxc map get m k)"
 check 'which is no migration either' logs_no_migration "$node_log"
 vxc -q snapshot save "$work/new.snap" >/dev/null
-equal 'a snapshot shows its format' '7 0.5.0' \
-    "$(vxc snapshot inspect "$work/new.snap" -o json | jq -r '"\(.state_format) \(.oldest_release)"')"
+equal 'a snapshot shows its format' '8 0.6.0' "$(format_of "$work/new.snap")"
 node_stop
+
+node_start "$work/held" --state-format 7
+vxc -q map put m k v
+vxc -q snapshot save "$work/held.snap" >/dev/null
+equal 'a new node with a hold has that format' '7 0.5.0' "$(format_of "$work/held.snap")"
+node_stop
+node_start "$work/held"
+check 'without the hold, it migrates' \
+    wait_until "$hang_seconds" grep -q 'state_format_migrated.* from=7 to=8' "$node_log"
+equal 'with its data' v "$(vxc map get m k)"
+equal 'and leaves a snapshot for a downgrade' '7 0.5.0' "$(format_of "$work/held/before-migration.snap")"
+node_stop
+node_try "$work/held" --state-format 7
+equal 'a hold cannot undo the migration' 2 "$node_status"
 
 node_try "$work/absent" --state-format 99
 equal 'an unknown format is a configuration error' 2 "$node_status"

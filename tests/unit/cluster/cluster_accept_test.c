@@ -121,10 +121,11 @@ static void a_hello_with_future_versions_and_extra_fields_is_parsed(void **state
                  {8, 8, 0},
                  {0, 255, 0},
                  {8, 9, 0},
+                 {9, 255, 0},
                  {1, 1, VXC_EVERSION},
                  {1, 7, VXC_EVERSION},
-                 {9, 9, VXC_EVERSION},
-                 {9, 255, VXC_EVERSION}};
+                 {10, 10, VXC_EVERSION},
+                 {10, 255, VXC_EVERSION}};
     (void)state;
     make_world(NULL, NODES);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {

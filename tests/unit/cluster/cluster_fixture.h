@@ -72,7 +72,7 @@ struct person {
 struct person third_person(uint64_t target);
 /* Where its slices point to moves with it. */
 const struct vxc_message *hello_of(struct person *p);
-enum { PEER_VERSION = 8 };
+enum { PEER_VERSION = 9 };
 /* What a node proves. As the one that dialed it does so by a peer_proof behind which
  * `later` stands, as if a later release had more to say there. */
 void hmac_2(const char *secret, bool dialed, const struct vxc_message *hello,

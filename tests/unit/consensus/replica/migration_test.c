@@ -127,6 +127,24 @@ static void an_old_state_migrates_on_full_disks_and_then_accepts_deletes(void **
     wait_for(&c, &write, 0);
 }
 
+static void a_served_format_migrates_once_every_member_permits_it_even_on_full_disks(void **state)
+{
+    (void)state;
+    permit(VXC_FORMAT_SERVED_MIN);
+    cluster_create_of(&c, 3);
+    put(&c, primary(&c), "k", "v");
+    disks_are_full = true;
+    formats[1] = formats[2] = VXC_FORMAT_LATEST;
+    turns(&c, 2 * SECOND);
+    assert_int_equal(vxc_fsm_format(c.worlds[primary(&c)].fsm), VXC_FORMAT_SERVED_MIN);
+    permit(VXC_FORMAT_LATEST);
+    turns(&c, SECOND / 4);
+    for (uint64_t id = 1; id <= 3; id++) {
+        assert_int_equal(vxc_fsm_format(c.worlds[id].fsm), VXC_FORMAT_LATEST);
+        has(&c, id, "k", "v");
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -136,6 +154,7 @@ int main(void)
         TEST(a_primary_serves_nothing_in_an_old_format),
         TEST(an_old_state_migrates_while_a_member_is_down),
         TEST(an_old_state_migrates_on_full_disks_and_then_accepts_deletes),
+        TEST(a_served_format_migrates_once_every_member_permits_it_even_on_full_disks),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -30,7 +30,7 @@ public abstract class Upgrade extends Scenario {
     @Test
     void applicationsKeepWorkingThroughARollingUpgrade() {
         Path released = Project.releasedPrograms();
-        servers = Vxcd.cluster(released, folder, 3);
+        servers = Vxcd.cluster(released, folder, 3, "--state-format", "7"); // the hold permits the rollback
         Arrays.stream(servers).forEach(this::closing);
         operator = closing(VxcClient.create(new VxcOptions(Vxcd.endpoints(servers)).timeoutMs(Wait.HANG_MS)));
         List<Proxy> links = Arrays.stream(servers).map(each -> closing(new Proxy(0, each.endpoint(), Proxy.Cut.NEVER)))
