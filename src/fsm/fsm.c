@@ -100,6 +100,7 @@ void vxc_fsm_free(struct vxc_fsm *fsm)
     vxc_free(fsm->skip_cache);
     vxc_free(fsm->value_search_cache);
     vxc_buffer_free(&fsm->entry.prefetch.last_key);
+    vxc_buffer_free(&fsm->entry.verified);
     vxc_address_edit_free(fsm);
     vxc_objects_free(fsm);
     vxc_namespaces_free(fsm);
@@ -411,8 +412,7 @@ static bool preload_for_command(struct vxc_fsm *fsm, const struct vxc_command *c
 
     return (vxc_expired_backlog_is_counted(fsm) ||
             vxc_expired_backlog_count_for_command(fsm, command)) &&
-           (!has_many_rows || fsm->work_limit == 0 ||
-            vxc_fsm_prefetch(fsm, command, &fsm->entry.prefetch));
+           (!has_many_rows || fsm->work_limit == 0 || vxc_fsm_prefetch_for_apply(fsm, command));
 }
 
 /* Applies the commands of fsm->entry.rest until the entry is finished or must pause. */
@@ -436,7 +436,14 @@ static bool preload_for_command(struct vxc_fsm *fsm, const struct vxc_command *c
             !preload_for_command(fsm, command)) {
             return check_corruption(fsm, err);
         }
-        apply_command(fsm, command, &result);
+        if (fsm->entry.verified.size == 0) {
+            apply_command(fsm, command, &result);
+        } else {
+            vxc_table_remember_verified_rows(fsm->table, &fsm->entry.verified);
+            apply_command(fsm, command, &result);
+            vxc_table_remember_verified_rows(fsm->table, NULL);
+            vxc_buffer_clear(&fsm->entry.verified);
+        }
         if (entry->shortfall.is_open) {
             continue;
         }
@@ -609,12 +616,11 @@ void vxc_fsm_prefetch_memory(struct vxc_fsm *fsm, const struct vxc_command *comm
     }
 }
 
-/* Lists not named here are short, or clients need them whole (the application nodes). */
+/* Clients get only one page of the application nodes and of a lock's waiters. These examine little
+ * more than they return. */
 static bool may_have_many_pages(uint16_t op)
 {
-    return vxc_op_is_on_collection_or_counter(op) || op == VXC_OP_LOCK_LIST ||
-           op == VXC_OP_REGISTRATION_LIST || op == VXC_OP_SESSION_LIST || op == VXC_OP_DUMP ||
-           op == VXC_OP_LOCK_SEARCH || op == VXC_OP_NAMESPACE_USAGE;
+    return op != VXC_OP_NODE_LIST && op != VXC_OP_LOCK_INFO;
 }
 
 void vxc_fsm_query(struct vxc_fsm *fsm, const struct vxc_command *query, struct vxc_result *result)

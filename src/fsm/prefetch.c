@@ -6,6 +6,7 @@
 #include "fsm/objects/element.h"
 #include "fsm/objects/fencing.h"
 #include "fsm/prefetch_step.h"
+#include "fsm/task.h"
 
 enum {
     /* While reads do not stall, only one row in this many is prefetched, as a sample. A prime,
@@ -78,8 +79,11 @@ static bool step_takes_next_item(struct vxc_prefetch_step *step)
 
     if (step->end_us == 0) {
         step->end_us = stalled_us + VXC_STALL_US_PER_STEP;
+        return true;
     }
-    step->is_stopped = stalled_us >= step->end_us;
+    step->is_stopped =
+        stalled_us >= step->end_us ||
+        (step->is_for_apply && step->fsm->entry.verified.size > 0 && vxc_fsm_must_pause(step->fsm));
     return !step->is_stopped;
 }
 
@@ -147,13 +151,18 @@ static void prefetch_list(struct vxc_prefetch_step *step, const struct vxc_comma
     struct vxc_command nested;
     uint32_t count;
 
-    if (vxc_list_read_head(list, &count, &rest) != 0) {
-        return;
+    if (vxc_list_read_head(list, &count, &rest) != 0 || count > VXC_TRANSACTION_OPS_MAX) {
+        return; /* the command will be rejected */
     }
     while (!step->is_stopped && count-- > 0 && vxc_list_next(&rest, &bytes) == 0) {
-        if (!step_takes_next_item(step) ||
-            !(may_have_range || should_prefetch_next_row(step->fsm)) ||
-            vxc_command_decode(bytes, &nested) != 0) {
+        if (!step_takes_next_item(step)) {
+            continue;
+        }
+        const bool may_be_cold = is_prefetch_enabled(step->fsm) &&
+                                 (may_have_range || should_prefetch_next_row(step->fsm));
+
+        if (!(may_be_cold || step->is_for_apply) || vxc_command_decode(bytes, &nested) != 0 ||
+            !(may_be_cold || vxc_op_info(nested.op)->object == VXC_OBJECT_MAP)) {
             continue;
         }
         nested.namespace_id = command->namespace_id;
@@ -216,12 +225,11 @@ bool vxc_fsm_prefetch_entry(struct vxc_fsm *fsm, struct vxc_slice entry)
 
 /* ---- commands ---- */
 
-bool vxc_fsm_prefetch(struct vxc_fsm *fsm, const struct vxc_command *command,
-                      struct vxc_prefetch *progress)
+static bool prefetch_command(struct vxc_prefetch_step step, const struct vxc_command *command)
 {
-    struct vxc_prefetch_step step = {.fsm = fsm, .progress = progress};
+    struct vxc_fsm *fsm = step.fsm;
 
-    if (!is_prefetch_enabled(fsm)) {
+    if (!is_prefetch_enabled(fsm) && !step.is_for_apply) {
         return true;
     }
     if (command->fence.token != 0 && step_takes_next_item(&step)) {
@@ -252,4 +260,40 @@ bool vxc_fsm_prefetch(struct vxc_fsm *fsm, const struct vxc_command *command,
         break;
     }
     return finish_step(&step);
+}
+
+bool vxc_fsm_prefetch(struct vxc_fsm *fsm, const struct vxc_command *command,
+                      struct vxc_prefetch *progress)
+{
+    return prefetch_command((struct vxc_prefetch_step){.fsm = fsm, .progress = progress}, command);
+}
+
+bool vxc_fsm_prefetch_for_apply(struct vxc_fsm *fsm, const struct vxc_command *command)
+{
+    const struct vxc_prefetch_step step = {
+        .fsm = fsm, .progress = &fsm->entry.prefetch, .is_for_apply = true};
+
+    if (command->op == VXC_OP_EXPIRE || VXC_PLANTED(transaction_reads_in_one_turn) ||
+        VXC_PLANTED(cold_rows_are_not_prefetched)) {
+        return vxc_fsm_prefetch(fsm, command, step.progress);
+    }
+    vxc_table_remember_verified_rows(fsm->table, &fsm->entry.verified);
+    const bool is_complete = prefetch_command(step, command);
+
+    vxc_table_remember_verified_rows(fsm->table, NULL);
+    return is_complete;
+}
+
+size_t vxc_fsm_map_read_size(struct vxc_fsm *fsm, const struct vxc_command *query)
+{
+    VXC_UNINITIALIZED struct vxc_row_key key;
+    struct vxc_object *map;
+
+    if (vxc_object_find(fsm, VXC_WATCH_MAP, query->namespace_id, query->name, &map) != 0 ||
+        map == NULL) {
+        return 0;
+    }
+    vxc_object_row_key(map, &key);
+    vxc_row_key_append_user_key(&key, query->key);
+    return vxc_table_row_size(fsm->table, VXC_DB_MAPS, vxc_row_key_slice(&key));
 }

@@ -10,8 +10,9 @@
 struct vxc_prefetch_step {
     struct vxc_fsm *fsm;
     struct vxc_prefetch *progress;
-    uint32_t item;   /* index of the next item */
-    uint64_t end_us; /* the step stops when vxc_fsm_disk_stall_us() reaches this */
+    uint32_t item;     /* index of the next item */
+    uint64_t end_us;   /* the step stops when vxc_fsm_disk_stall_us() reaches this */
+    bool is_for_apply; /* see vxc_fsm_prefetch_for_apply() */
     bool is_stopped;
 };
 

@@ -86,9 +86,10 @@ struct vxc_entry_progress {
     struct vxc_buffer copy; /* owns `rest` after the first pause */
     bool paused;
     struct vxc_prefetch prefetch; /* for the next command or, between entries, the next entry */
+    struct vxc_buffer verified;   /* the large rows that the prefetch of a transaction has read */
+    struct vxc_task *task;        /* owned; the paused command's task, or NULL */
+    struct vxc_command command;   /* the paused command, without its slices */
     struct vxc_shortfall shortfall;
-    struct vxc_task *task;      /* owned; the paused command's task, or NULL */
-    struct vxc_command command; /* the paused command, without its slices */
     void (*after_each)(void *data, uint32_t done);
     void *data;
 };
@@ -155,7 +156,7 @@ struct vxc_fsm {
     struct vxc_reclaim_stats reclaim;
     uint64_t removal_items_max; /* VXC_REMOVAL_ITEMS_PER_ENTRY, except in tests */
     struct vxc_prefetch_sampling sampling;
-    bool may_shorten_page;       /* the running query may end its page early after disk stalls */
+    bool may_shorten_page;       /* the running query may end its page when its work is used up */
     struct vxc_buffer work;      /* temporary buffer, e.g. for due rows or transaction results */
     struct vxc_error corruption; /* first corrupt row found; stops the node */
     uint64_t flushed_index;      /* applied index in the stored meta row */
@@ -556,7 +557,8 @@ struct vxc_slice vxc_list_end(struct vxc_list_writer *list);
 /* ---- scan pages: size-limited lists (list.c) ---- */
 
 struct vxc_page {
-    uint64_t end_us; /* the page ends when vxc_fsm_disk_stall_us() reaches this */
+    uint64_t end_us;   /* the page ends when vxc_fsm_disk_stall_us() reaches this */
+    uint64_t work_end; /* or when the work apart from disk stalls reaches this; see list.c */
     struct vxc_list_writer list;
     uint32_t row_count;
     uint32_t row_count_max;
@@ -576,7 +578,8 @@ bool vxc_page_has_space(const struct vxc_page *page, size_t size);
 bool vxc_page_skip_absent(struct vxc_page *page, struct vxc_slice tail);
 /* Skips a filtered row. True if the page should end here, even if empty. */
 bool vxc_page_skip_filtered(struct vxc_page *page, struct vxc_slice tail);
-bool vxc_page_has_exceeded_stall_limit(const struct vxc_page *page);
+/* Whether the page has used up its work, however little it contains. */
+bool vxc_page_is_out_of_work(const struct vxc_page *page);
 /* Adds one item (second == NULL) or a pair. `tail` is the row key after the scan's prefix (at most
  * 512 bytes); the next page starts after it. */
 void vxc_page_add(struct vxc_page *page, struct vxc_slice tail, struct vxc_slice first,

@@ -106,9 +106,8 @@ static void dump_database(struct dump *dump, enum vxc_database db, struct vxc_sl
             !VXC_PLANTED(dump_resumes_in_address)) {
             continue;
         }
-        const bool is_over_budget =
-            dump->examined++ >= EXAMINED_ROWS_MAX ||
-            (dump->tail_size != 0 && vxc_page_has_exceeded_stall_limit(&dump->page));
+        const bool is_over_budget = dump->examined++ >= EXAMINED_ROWS_MAX ||
+                                    (dump->tail_size != 0 && vxc_page_is_out_of_work(&dump->page));
 
         if ((is_over_budget && dump->address.size == 0) || !dump_row(dump, db, key, body)) {
             dump->full = true;

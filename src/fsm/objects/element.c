@@ -154,8 +154,8 @@ void vxc_element_scan(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
     if (vxc_object_find(fsm, kind, query->namespace_id, query->name, &object) != 0) {
         object = NULL; /* a colliding name counts as absent */
     }
-    vxc_page_begin(fsm, &page, query->b);
     if (object == NULL) {
+        vxc_page_begin(fsm, &page, query->b);
         vxc_page_end(&page, false, result);
         return;
     }
@@ -164,6 +164,7 @@ void vxc_element_scan(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
     if (scan == NULL) {
         return;
     }
+    vxc_page_begin(fsm, &page, query->b); /* not charged for opening the scan */
     while (!more && vxc_table_scan_next(scan, &key, &body)) {
         struct vxc_element element;
         if (vxc_element_decode(key, prefix.size, body, &element) != 0) {

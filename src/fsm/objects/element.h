@@ -55,8 +55,7 @@ bool vxc_element_find(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
 void vxc_element_prefetch_memory(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
                                  const struct vxc_command *command);
 
-/* Reads a page of an object's elements in key order (key = cursor, b = limits). A nonempty page
- * also ends after VXC_SCAN_PAGE_ROWS_MAX expired entries. */
+/* Reads a page of an object's elements in key order (key = cursor, b = limits). */
 void vxc_element_scan(struct vxc_fsm *fsm, enum vxc_watch_kind kind,
                       const struct vxc_command *query, enum vxc_scan_mode mode,
                       struct vxc_result *result);

@@ -41,6 +41,12 @@ struct vxc_slice vxc_list_end(struct vxc_list_writer *list)
     return vxc_slice(scratch->data + list->start, scratch->size - list->start);
 }
 
+/* Disk stalls have their own, longer limit. */
+static uint64_t work_without_stalls(const struct vxc_fsm *fsm)
+{
+    return vxc_fsm_work_done(fsm) - vxc_fsm_disk_stall_us(fsm) * VXC_WORK_PER_STALLED_US;
+}
+
 void vxc_page_begin(struct vxc_fsm *fsm, struct vxc_page *page, uint64_t limits)
 {
     uint32_t rows = (uint32_t)(limits >> 32);
@@ -57,12 +63,18 @@ void vxc_page_begin(struct vxc_fsm *fsm, struct vxc_page *page, uint64_t limits)
     page->end_us = fsm->may_shorten_page && !VXC_PLANTED(cold_page_is_filled)
                        ? vxc_fsm_disk_stall_us(fsm) + VXC_STALL_US_PER_PAGE
                        : UINT64_MAX;
+    page->work_end = work_without_stalls(fsm) + VXC_WORK_PER_STEP;
     vxc_list_begin(fsm, &page->list);
 }
 
-bool vxc_page_has_exceeded_stall_limit(const struct vxc_page *page)
+/* The first unit of each row is free, because the number of rows has its own limits. */
+bool vxc_page_is_out_of_work(const struct vxc_page *page)
 {
-    return vxc_fsm_disk_stall_us(page->list.fsm) >= page->end_us;
+    const struct vxc_fsm *fsm = page->list.fsm;
+
+    return vxc_fsm_disk_stall_us(fsm) >= page->end_us ||
+           (fsm->may_shorten_page && !VXC_PLANTED(page_ignores_its_work) &&
+            work_without_stalls(fsm) >= page->work_end + page->row_count + page->skipped_count);
 }
 
 bool vxc_page_has_space(const struct vxc_page *page, size_t size)
@@ -73,7 +85,7 @@ bool vxc_page_has_space(const struct vxc_page *page, size_t size)
         return true;
     }
     return page->row_count < page->row_count_max && size <= page->size_max &&
-           used <= page->size_max - size && !vxc_page_has_exceeded_stall_limit(page);
+           used <= page->size_max - size && !vxc_page_is_out_of_work(page);
 }
 
 void vxc_page_add(struct vxc_page *page, struct vxc_slice tail, struct vxc_slice first,
@@ -100,8 +112,7 @@ void vxc_page_set_cursor(struct vxc_page *page, struct vxc_slice tail)
 bool vxc_page_skip_filtered(struct vxc_page *page, struct vxc_slice tail)
 {
     vxc_page_set_cursor(page, tail);
-    return ++page->skipped_count >= VXC_SCAN_PAGE_ROWS_MAX ||
-           vxc_page_has_exceeded_stall_limit(page);
+    return ++page->skipped_count >= VXC_SCAN_PAGE_ROWS_MAX || vxc_page_is_out_of_work(page);
 }
 
 bool vxc_page_skip_absent(struct vxc_page *page, struct vxc_slice tail)
@@ -214,7 +225,9 @@ void vxc_page_read_rows(struct vxc_fsm *fsm, const struct vxc_page_source *sourc
             continue;
         }
         if (vxc_row_is_expired_or_marked(fsm, source->db, key, body)) {
-            more = vxc_page_skip_absent(&page, tail);
+            /* The skip cache does not reach absent rows behind a filtered one. */
+            more =
+                filters ? vxc_page_skip_filtered(&page, tail) : vxc_page_skip_absent(&page, tail);
             continue;
         }
         vxc_buffer_clear(&work);

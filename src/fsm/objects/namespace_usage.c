@@ -119,7 +119,7 @@ static bool scan_objects_of_kind(struct usage_scan *w, struct vxc_slice cursor,
         memcpy(w->position.data + 1, key.data + prefix.size, key.size - prefix.size);
         w->position.size = (uint16_t)(1 + key.size - prefix.size);
         is_complete = ++w->rows >= VXC_USAGE_PAGE_OBJECTS_MAX || !vxc_page_has_space(&w->page, 0) ||
-                      vxc_page_has_exceeded_stall_limit(&w->page);
+                      vxc_page_is_out_of_work(&w->page);
     }
     vxc_table_scan_close(scan);
     add_totals_to_page(w);
@@ -144,6 +144,7 @@ void vxc_namespace_usage_query(struct vxc_fsm *fsm, const struct vxc_command *qu
         return;
     }
     vxc_page_begin(fsm, &w.page, 0);
+    w.page.work_end += VXC_READ_WORK_PER_TURN - VXC_WORK_PER_STEP; /* for a lookup per object */
     more = scan_objects_of_kind(&w, vxc_slice(cursor.data, cursor.size), result);
     while (!more && w.position.data[0] < VXC_WATCH_COUNTER) {
         w.position.data[0]++;

@@ -202,19 +202,19 @@ static bool find_query_scan_range(struct vxc_fsm *fsm, const struct vxc_command 
 }
 
 /* Skips up to `rows` expired or marked rows; *last is the last one. True if it stopped at the row
- * or time limit, so that more may follow. */
+ * or work limit, so that more may follow. */
 static bool skip_absent_rows(struct vxc_fsm *fsm, const struct scan_range *range, uint32_t rows,
                              struct vxc_row_key *last)
 {
-    const uint64_t end_us = vxc_fsm_disk_stall_us(fsm) + VXC_STALL_US_PER_STEP;
     struct vxc_table_scan *scan =
         vxc_skip_cache_open_scan(fsm, range->db, vxc_row_key_slice(&range->prefix), &range->start);
+    const uint64_t work_end = vxc_fsm_work_done(fsm) + VXC_WORK_PER_STEP;
     struct vxc_slice key, body;
 
     while (rows > 0 && vxc_table_scan_next(scan, &key, &body) &&
            vxc_row_is_expired_or_marked(fsm, range->db, key, body)) {
         /* Read at least two rows: the first may repeat the previous call's last. */
-        rows = last->size != 0 && vxc_fsm_disk_stall_us(fsm) >= end_us ? 0 : rows - 1;
+        rows = last->size != 0 && vxc_fsm_work_done(fsm) >= work_end ? 0 : rows - 1;
         vxc_row_key_set(last, key);
     }
     vxc_table_scan_close(scan);
@@ -227,6 +227,8 @@ bool vxc_fsm_scan_may_need_more_turns(const struct vxc_fsm *fsm, uint16_t op)
         return has_marks(fsm) && vxc_op_has_effect(op, VXC_EFFECT_SCAN);
     }
     return !vxc_expired_backlog_is_counted(fsm) ||
+           (vxc_expired_backlog_bytes(fsm) >= VXC_BYTES_PER_STEP &&
+            !VXC_PLANTED(large_expired_rows_take_one_turn)) ||
            vxc_fsm_expired_rows(fsm) >=
                VXC_EXPIRY_SKIP_ROWS /
                    (vxc_fsm_has_stalled_recently(fsm) ? VXC_EXPIRY_SLOW_DIVISOR : 1);

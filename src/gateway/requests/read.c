@@ -137,6 +137,16 @@ static enum read_readiness prepare_long_read(struct vxc_caller *caller, uint16_t
     return readiness;
 }
 
+/* Map reads count as a scan for each step's worth of bytes, even if they return no value. */
+static void count_map_read_as_scans(struct vxc_caller *caller, const struct vxc_command *query)
+{
+    uint64_t *bytes = &caller->cold.read_bytes;
+
+    *bytes += vxc_fsm_map_read_size(caller->gateway->options.fsm, query);
+    caller->scans += (uint32_t)(*bytes / VXC_BYTES_PER_STEP);
+    *bytes %= VXC_BYTES_PER_STEP;
+}
+
 /* A read between two proposed writes cannot be postponed. So either its rows are prefetched now, or
  * the second write waits for it. */
 static void prepare_read_between_writes(struct vxc_caller *caller, const struct vxc_message *m)
@@ -147,15 +157,23 @@ static void prepare_read_between_writes(struct vxc_caller *caller, const struct 
     VXC_UNINITIALIZED struct vxc_command query;
     struct vxc_prefetch progress = {0};
 
+    if (caller->scans > VXC_CONN_SCANS_BETWEEN_WRITES_MAX) {
+        return;
+    }
     if (may_take_unbounded_time(g, op) || vxc_disk_stall_turn_limit_reached(&g->cold) ||
         (is_scan && vxc_fsm_has_stalled_recently(g->options.fsm))) {
         caller->scans += VXC_CONN_SCANS_BETWEEN_WRITES_MAX + 1;
     } else if (is_scan) {
         caller->scans++;
-    } else if (vxc_op_is_on_collection_or_counter(op) &&
-               !vxc_fsm_try_skip_prefetch(g->options.fsm) && build_query(caller, m, &query)) {
-        (void)vxc_disk_stall_prefetch_rows(caller, &query,
-                                           &progress); /* one step suffices for a single row */
+    } else if (vxc_op_is_on_collection_or_counter(op) && build_query(caller, m, &query)) {
+        if (!vxc_fsm_try_skip_prefetch(g->options.fsm)) {
+            /* one step suffices for a single row */
+            (void)vxc_disk_stall_prefetch_rows(caller, &query, &progress);
+        }
+        if ((op == VXC_OP_MAP_GET || op == VXC_OP_MAP_CONTAINS) &&
+            !VXC_PLANTED(large_reads_between_writes_are_free)) {
+            count_map_read_as_scans(caller, &query);
+        }
     }
 }
 

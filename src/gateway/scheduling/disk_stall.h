@@ -18,6 +18,8 @@ struct vxc_caller;
 struct vxc_gateway;
 
 struct vxc_disk_stall_account {
+    /* bytes of map reads behind a write that have not yet been counted as a scan (read.c) */
+    uint64_t read_bytes;
     uint64_t stalled_us; /* loop stall caused since the connection was last resumed */
     /* the rows of the connection's next, postponed write have been prefetched */
     bool is_prefetched;

@@ -20,7 +20,7 @@ struct vxc_store_cursor {
 
 static MDB_val to_val(struct vxc_slice s)
 {
-    return (MDB_val){s.size, (void *)(uintptr_t)s.data}; /* LMDB does not modify keys */
+    return (MDB_val){s.size, (void *)(uintptr_t)s.data}; /* only read */
 }
 
 int vxc_store_begin_read(struct vxc_store *store, struct vxc_error *err)
@@ -49,10 +49,10 @@ void vxc_store_end_reads(struct vxc_store *store)
     }
 }
 
-[[nodiscard]] static int read_value(struct vxc_store *store, enum vxc_database db,
-                                    struct vxc_slice key, MDB_val value, struct vxc_slice *body,
-                                    struct vxc_error *err)
+int vxc_store_verify_row(struct vxc_store *store, enum vxc_database db, struct vxc_slice key,
+                         struct vxc_slice stored, struct vxc_slice *body, struct vxc_error *err)
 {
+    const MDB_val value = to_val(stored);
     int rv;
 
     if (value.mv_size > store->page_size) {
@@ -66,8 +66,8 @@ void vxc_store_end_reads(struct vxc_store *store)
     return rv;
 }
 
-int vxc_store_get(struct vxc_store *store, enum vxc_database db, struct vxc_slice key,
-                  struct vxc_slice *body, struct vxc_error *err)
+int vxc_store_find(struct vxc_store *store, enum vxc_database db, struct vxc_slice key,
+                   struct vxc_slice *stored, struct vxc_error *err)
 {
     MDB_val k = to_val(key);
     MDB_val v;
@@ -86,7 +86,17 @@ int vxc_store_get(struct vxc_store *store, enum vxc_database db, struct vxc_slic
     if (rc != 0) {
         return vxc_store_set_error(store, err, rc, vxc_database_name(db));
     }
-    return read_value(store, db, key, v, body, err);
+    *stored = vxc_slice(v.mv_data, (size_t)v.mv_size);
+    return 0;
+}
+
+int vxc_store_get(struct vxc_store *store, enum vxc_database db, struct vxc_slice key,
+                  struct vxc_slice *body, struct vxc_error *err)
+{
+    struct vxc_slice stored = {0};
+    const int rv = vxc_store_find(store, db, key, &stored, err);
+
+    return rv != 0 ? rv : vxc_store_verify_row(store, db, key, stored, body, err);
 }
 
 /* ---- cursors ---- */
@@ -153,8 +163,8 @@ int vxc_store_cursor_open(struct vxc_store *store, enum vxc_database db, struct 
     return 0;
 }
 
-int vxc_store_cursor_next(struct vxc_store_cursor *cursor, struct vxc_slice *key,
-                          struct vxc_slice *body, struct vxc_error *err)
+int vxc_store_cursor_find_next(struct vxc_store_cursor *cursor, struct vxc_slice *key,
+                               struct vxc_slice *stored, struct vxc_error *err)
 {
     const bool is_step = cursor->is_positioned;
     MDB_val k;
@@ -190,7 +200,17 @@ int vxc_store_cursor_next(struct vxc_store_cursor *cursor, struct vxc_slice *key
         cursor->leaf = k.mv_data;
     }
     *key = vxc_slice(k.mv_data, (size_t)k.mv_size);
-    return read_value(cursor->store, cursor->db, *key, v, body, err);
+    *stored = vxc_slice(v.mv_data, (size_t)v.mv_size);
+    return 0;
+}
+
+int vxc_store_cursor_next(struct vxc_store_cursor *cursor, struct vxc_slice *key,
+                          struct vxc_slice *body, struct vxc_error *err)
+{
+    struct vxc_slice stored = {0};
+    const int rv = vxc_store_cursor_find_next(cursor, key, &stored, err);
+
+    return rv != 0 ? rv : vxc_store_verify_row(cursor->store, cursor->db, *key, stored, body, err);
 }
 
 static void free_cursor(struct vxc_store_cursor *cursor)

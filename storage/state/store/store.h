@@ -102,6 +102,15 @@ uint64_t vxc_store_digest(const struct vxc_store *store);
                                 struct vxc_slice *body, struct vxc_error *err);
 void vxc_store_end_reads(struct vxc_store *store);
 
+/* The two halves of vxc_store_get(). Finding a row takes the same time whatever its size, but only
+ * the size and address of `stored` may be used before the verification, which reads all of it. */
+[[nodiscard]] int vxc_store_find(struct vxc_store *store, enum vxc_database db,
+                                 struct vxc_slice key, struct vxc_slice *stored,
+                                 struct vxc_error *err);
+[[nodiscard]] int vxc_store_verify_row(struct vxc_store *store, enum vxc_database db,
+                                       struct vxc_slice key, struct vxc_slice stored,
+                                       struct vxc_slice *body, struct vxc_error *err);
+
 /* Opens a cursor at the first key >= `from` that begins with `prefix`. Valid until
  * vxc_store_end_reads(). */
 [[nodiscard]] int vxc_store_cursor_open(struct vxc_store *store, enum vxc_database db,
@@ -110,6 +119,9 @@ void vxc_store_end_reads(struct vxc_store *store);
 /* 0 with a row, VXC_ENOTFOUND at the end of the prefix, VXC_ECORRUPT. */
 [[nodiscard]] int vxc_store_cursor_next(struct vxc_store_cursor *cursor, struct vxc_slice *key,
                                         struct vxc_slice *body, struct vxc_error *err);
+/* The same without the verification, like vxc_store_find(). */
+[[nodiscard]] int vxc_store_cursor_find_next(struct vxc_store_cursor *cursor, struct vxc_slice *key,
+                                             struct vxc_slice *stored, struct vxc_error *err);
 void vxc_store_cursor_close(struct vxc_store_cursor *cursor);
 
 /* The changes of a commit, one per row. The storage thread calls `sort` once, and then `get` for

@@ -256,7 +256,8 @@ struct vxc_table {
     uint64_t clean_bytes;
     uint64_t hits_total;
     uint64_t misses_total;
-    uint64_t work; /* see vxc_table_work_units_done() */
+    struct vxc_buffer *verified; /* borrowed; see vxc_table_remember_verified_rows() */
+    uint64_t work;               /* see vxc_table_work_units_done() */
     struct vxc_stall_meter meter;
     uint64_t stalls_total;
     uint64_t stalled_us_total;

@@ -26,7 +26,8 @@ struct vxc_table_scan {
     bool stored_loaded; /* stored_key and stored_body hold the store's next row */
     bool stored_ended;
     struct vxc_slice stored_key;
-    struct vxc_slice stored_body;
+    struct vxc_slice stored_body; /* see is_verified_late() */
+    bool is_stored_verified;
     uintptr_t stored_page;  /* the page where the last stored row ends; 0 = none */
     struct vxc_row_key low; /* start of the current range without live rows, if low_known */
     bool low_known;
@@ -291,6 +292,21 @@ void vxc_table_scans_free(struct vxc_table *table)
 
 /* ---- the merge ---- */
 
+/* A large row is verified only if the scan returns it. Otherwise one step could read any number of
+ * bytes, in rows that have since been deleted or overwritten. */
+static bool is_verified_late(struct vxc_slice stored)
+{
+    return stored.size > PAGE_SIZE_MIN && !VXC_PLANTED(scan_verifies_deleted_rows);
+}
+
+[[nodiscard]] static int verify_stored_row(struct vxc_table_scan *scan)
+{
+    scan->is_stored_verified = true;
+    scan->table->work += scan->stored_body.size / VXC_WORK_UNIT_BYTES;
+    return vxc_store_verify_row(scan->table->store, scan->db, scan->stored_key, scan->stored_body,
+                                &scan->stored_body, &scan->err);
+}
+
 static void read_next_stored_row(struct vxc_table_scan *scan)
 {
     int rv;
@@ -298,7 +314,12 @@ static void read_next_stored_row(struct vxc_table_scan *scan)
     if (scan->stored_loaded || scan->stored_ended) {
         return;
     }
-    rv = vxc_store_cursor_next(scan->stored, &scan->stored_key, &scan->stored_body, &scan->err);
+    rv =
+        vxc_store_cursor_find_next(scan->stored, &scan->stored_key, &scan->stored_body, &scan->err);
+    scan->is_stored_verified = false;
+    if (rv == 0 && !is_verified_late(scan->stored_body)) {
+        rv = verify_stored_row(scan);
+    }
     /* Disk waits are measured once per page: reading the clock for every row would slow the scan by
      * half. */
     const uintptr_t page =
@@ -314,6 +335,21 @@ static void read_next_stored_row(struct vxc_table_scan *scan)
     if (rv != 0 && rv != VXC_ENOTFOUND) {
         vxc_table_latch_error(scan->table, &scan->err);
     }
+}
+
+/* False if the row is corrupt, which ends the rows of the store. */
+static bool ensure_verified(struct vxc_table_scan *scan, struct merged_row *row)
+{
+    if (!row->from_store || scan->is_stored_verified) {
+        return true;
+    }
+    scan->stored_ended = verify_stored_row(scan) != 0;
+    vxc_table_measure_disk_wait(scan->table, true);
+    if (scan->stored_ended) {
+        vxc_table_latch_error(scan->table, &scan->err);
+    }
+    row->body = scan->stored_body;
+    return !scan->stored_ended;
 }
 
 /* The newest row with the least key in the batches, or NULL. *holders gets a bit for each batch
@@ -450,7 +486,8 @@ bool vxc_table_scan_next(struct vxc_table_scan *scan, struct vxc_slice *key, str
 
     while (take_next_merged_row(scan, &row)) {
         scan->table->work++;
-        if (scan->after && vxc_slice_equal(row.key, vxc_row_key_slice(&scan->from))) {
+        if ((scan->after && vxc_slice_equal(row.key, vxc_row_key_slice(&scan->from))) ||
+            !ensure_verified(scan, &row)) {
             continue;
         }
         if (scan->whole_objects && is_stale_element(scan, &row)) {
@@ -465,7 +502,8 @@ bool vxc_table_scan_next(struct vxc_table_scan *scan, struct vxc_slice *key, str
         begin_empty_range_after(scan, row.key);
         *key = row.key;
         *body = without_digest(scan, &row);
-        scan->table->work += body->size / VXC_WORK_UNIT_BYTES;
+        /* the verification has counted a stored row */
+        scan->table->work += row.from_store ? 0 : body->size / VXC_WORK_UNIT_BYTES;
         return true;
     }
     if (scan->table->error.code == 0) {

@@ -12,7 +12,9 @@ enum {
     EVICT_URGENT_FACTOR = 8,      /* multiplies the steps while the cache is far above its limit */
     ROW_BYTES_MIN = 64,           /* a typical small row with its overhead */
     PREFETCH_DISTANCE = 16,       /* prefetch distance, in rows */
-    CACHED_VALUE_MAX = VXC_MIB    /* bytes; larger values are read from the store each time */
+    /* bytes; smaller rows, in the largest transaction, take no more than a turn to read */
+    REMEMBERED_SIZE_MIN = VXC_APPLY_WORK_PER_TURN / VXC_TRANSACTION_OPS_MAX * VXC_WORK_UNIT_BYTES,
+    CACHED_VALUE_MAX = VXC_MIB /* bytes; larger values are read from the store each time */
 };
 
 /* ---- creation and teardown ---- */
@@ -237,12 +239,33 @@ void vxc_table_preload(struct vxc_table *table, uint64_t rows)
     vxc_store_end_reads(table->store);
 }
 
+void vxc_table_remember_verified_rows(struct vxc_table *table, struct vxc_buffer *verified)
+{
+    table->verified = verified;
+}
+
+/* Adds the row to table->verified; false if it was there. A commit that changes a row moves it. */
+static bool add_to_verified_rows(struct vxc_table *table, uint64_t key_hash,
+                                 struct vxc_slice stored)
+{
+    const uint64_t id = key_hash ^ (uintptr_t)stored.data;
+
+    for (size_t at = 0; at < table->verified->size; at += sizeof id) {
+        if (vxc_load_u64(table->verified->data + at) == id) {
+            return false;
+        }
+    }
+    (void)vxc_buffer_put_u64(table->verified, id); /* without memory, it is verified again */
+    return true;
+}
+
 [[nodiscard]] static int load_from_store(struct vxc_table *table, struct vxc_slice packed,
                                          struct vxc_slice key, uint64_t hash,
                                          struct vxc_slice *body)
 {
+    const enum vxc_database db = vxc_packed_database(packed);
+    struct vxc_slice stored = {0};
     struct vxc_error err;
-    struct vxc_slice stored;
     struct vxc_row *row;
     int rv;
 
@@ -251,7 +274,18 @@ void vxc_table_preload(struct vxc_table *table, uint64_t rows)
     table->misses_total++;
     table->work += MISS_WORK;
     vxc_table_measure_disk_wait(table, false);
-    rv = vxc_store_get(table->store, vxc_packed_database(packed), key, &stored, &err);
+    rv = vxc_store_find(table->store, db, key, &stored, &err);
+    const bool is_remembered = table->verified != NULL && stored.size >= REMEMBERED_SIZE_MIN &&
+                               !vxc_row_is_header(db, key);
+
+    /* After an error, which stops the node, a recorded row may be a corrupt one. */
+    if (is_remembered && table->error.code == 0 && !add_to_verified_rows(table, hash, stored)) {
+        stored =
+            vxc_slice(stored.data + VXC_ROW_CHECKSUM_SIZE, stored.size - VXC_ROW_CHECKSUM_SIZE);
+    } else if (rv == 0) {
+        rv = vxc_store_verify_row(table->store, db, key, stored, &stored, &err);
+        table->work += stored.size / VXC_WORK_UNIT_BYTES;
+    }
     vxc_table_measure_disk_wait(table, true);
     if (rv != 0) {
         if (rv != VXC_ENOTFOUND) {
@@ -259,8 +293,7 @@ void vxc_table_preload(struct vxc_table *table, uint64_t rows)
         }
         return VXC_ENOTFOUND;
     }
-    table->work += stored.size / VXC_WORK_UNIT_BYTES;
-    if (stored.size > CACHED_VALUE_MAX) {
+    if (is_remembered || stored.size > CACHED_VALUE_MAX) {
         *body = stored;
         return 0;
     }
@@ -330,6 +363,22 @@ int vxc_table_get(struct vxc_table *table, enum vxc_database db, struct vxc_slic
     }
     *body = vxc_row_value_of(row);
     return 0;
+}
+
+size_t vxc_table_row_size(struct vxc_table *table, enum vxc_database db, struct vxc_slice key)
+{
+    VXC_UNINITIALIZED struct vxc_packed_key buffer;
+    const struct vxc_row *row = vxc_index_find(&table->index, vxc_key_pack(db, key, &buffer),
+                                               vxc_index_hash(&table->index, db, key));
+    struct vxc_slice stored = {0};
+
+    if (row != NULL) {
+        return row->deleted ? 0 : row->value_size;
+    }
+    vxc_table_measure_disk_wait(table, false);
+    (void)vxc_store_find(table->store, db, key, &stored, NULL); /* a get reports any error */
+    vxc_table_measure_disk_wait(table, true);
+    return stored.size;
 }
 
 /* ---- put and del ---- */

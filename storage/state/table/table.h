@@ -39,6 +39,14 @@ void vxc_table_preload(struct vxc_table *table, uint64_t rows);
 [[nodiscard]] int vxc_table_get(struct vxc_table *table, enum vxc_database db, struct vxc_slice key,
                                 struct vxc_slice *body);
 
+/* The approximate size of a row's body, without the cost of reading it; 0 if there is no row. */
+size_t vxc_table_row_size(struct vxc_table *table, enum vxc_database db, struct vxc_slice key);
+
+/* Until a call with NULL, vxc_table_get() verifies each large stored row only once, and records
+ * that in `verified` instead of caching the row. A command that needs more rows than the cache can
+ * hold can thus pay for them in earlier turns. The caller empties the buffer after the command. */
+void vxc_table_remember_verified_rows(struct vxc_table *table, struct vxc_buffer *verified);
+
 /* vxc_table_prefetch_row() prefetches a row into the CPU cache, because lookups in a large table
  * mostly wait for memory. Call it about this many keys ahead of the get or put. */
 constexpr unsigned VXC_TABLE_PREFETCH_AHEAD = 16;

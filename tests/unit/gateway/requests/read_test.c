@@ -232,6 +232,41 @@ static void buffered_read_replies_between_two_writes_are_limited(void **state)
     client_close(&c);
 }
 
+static void large_values_between_two_writes_are_read_over_several_turns(void **state)
+{
+    enum { LOOKUPS = 128 };
+    static const uint8_t value[VXC_MIB];
+    struct world *w = *state;
+    struct vxc_command put = fixture_command(VXC_OP_MAP_PUT, "m", "k", NULL);
+    struct vxc_message m = message_of(VXC_KIND_MAP_CONTAINS);
+    struct client c;
+    uint32_t id = open_node(w, &c);
+
+    put.value = vxc_slice(value, sizeof value);
+    assert_int_equal(fixture_run(&w->state, &put)->code, 0);
+    m.map_contains.map = text("m");
+    m.map_contains.key = text("k");
+    queue_add(&c, ROWS);
+    for (unsigned i = 0; i < LOOKUPS; i++) {
+        queue(&c, &m);
+    }
+    queue_add(&c, ROWS + 1);
+    flush(&c);
+    const uint64_t before = vxc_fsm_work_done(w->state.fsm);
+
+    world_commit(w);
+    assert_in_range(vxc_fsm_work_done(w->state.fsm) - before, 1,
+                    LOOKUPS / 2 * sizeof value / VXC_WORK_UNIT_BYTES);
+    run_turns(w);
+    world_commit(w);
+    expect_add(&c, &id);
+    for (unsigned i = 0; i < LOOKUPS; i++) {
+        client_expect(&c, id++, VXC_KIND_TRUTH_REPLY, &m);
+    }
+    expect_add(&c, &id);
+    client_close(&c);
+}
+
 /* The client would resume its events after the index of such a response. */
 static void replies_of_a_deposed_primary_carry_no_index_from_after_its_step_down(void **state)
 {
@@ -411,6 +446,7 @@ int main(void)
         test(a_waiting_write_is_not_proposed_after_a_failover),
         test(replies_of_a_deposed_primary_carry_no_index_from_after_its_step_down),
         test(buffered_read_replies_between_two_writes_are_limited),
+        test(large_values_between_two_writes_are_read_over_several_turns),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
