@@ -150,6 +150,7 @@ NO_EFFECT(void web_ui_init(const char *tls))
 NO_EFFECT(void web_ui_deinit(void))
 NO_EFFECT(void notify_stop(struct notify *notify))
 NO_EFFECT(void notify_reload(void))
+NO_EFFECT(void notify_extend_timeout(unsigned ms))
 NO_EFFECT(void notify_started(struct notify *notify))
 NO_EFFECT(void notify_failure(int errnum, const char *text))
 

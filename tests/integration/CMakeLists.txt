@@ -22,9 +22,9 @@ if(VXC_TESTS)
     # Preloaded into a program: a loader that takes a variable away and a clock that jumps (process.sh), a
     # disk that promises and does not keep (powercut.sh), one whose i-th call fails (io_errors.sh), a
     # clock that is wrong (restore_tokens.sh), a stalled event loop (admin.sh), slow compression
-    # (snapshot_space.sh), and a kernel that lists no sockets (accounts.sh).
+    # (snapshot_space.sh), a kernel that lists no sockets (accounts.sh), and a shorter wait for a hang (stop.sh).
     foreach(source node/forget_tunables node/jump_clock node/stand_still disk/no_flush disk/fail_io disk/slow_zlib
-        cluster/wrong_clock node/hide_sockets)
+        cluster/wrong_clock node/hide_sockets node/hurry_stop)
         get_filename_component(shim ${source} NAME)
         add_library(${shim} MODULE ${source}.c)
         set_target_properties(${shim} PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY

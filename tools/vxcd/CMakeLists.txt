@@ -3,7 +3,7 @@ vxc_layer(admin
         admin/listen.c admin/probe_query.c admin/request.c admin/server.c
         admin/web_ui/web_ui.c
     LINK vxc_node PkgConfig::EVENT PkgConfig::JANSSON)
-vxc_program(vxcd SOURCES main.c notify.c owner_lock.c reload.c signals.c process_setup.c
+vxc_program(vxcd SOURCES main.c notify.c owner_lock.c reload.c shutdown.c signals.c process_setup.c
     LINK vxc_node vxc_admin)
 
 # The web UI.

@@ -5,6 +5,7 @@
 #include "owner_lock.h"
 #include "process_setup.h"
 #include "reload.h"
+#include "shutdown.h"
 #include "signals.h"
 #include "tools/vxcd/admin/web_ui/web_ui.h"
 
@@ -208,6 +209,7 @@ static void print_banner(struct vxc_node *node, const struct vxc_config *config)
     signals_set_stop_target(NULL);
     notify_stop(notify);
     admin_stop(admin);
+    shutdown_count_activity_as_progress();
     vxc_node_free(node);
     web_ui_deinit();
     return rv;
@@ -250,7 +252,7 @@ int main(int argc, char **argv)
         return 0;
     }
     reload_init(argc, argv, &config);
-    signals_configure_logger(&config);
+    signals_configure(&config);
     rv = prepare_process(&config, &err);
     rv = rv != 0 ? rv : owner_lock_start_monitor(&config, &err);
     rv = rv != 0 ? rv : run(&config, &err);

@@ -242,6 +242,15 @@ void notify_reload(void)
     }
 }
 
+void notify_extend_timeout(unsigned ms)
+{
+    char message[MESSAGE_MAX];
+
+    (void)snprintf(message, sizeof message, "EXTEND_TIMEOUT_USEC=%" PRIu64 "\n",
+                   (uint64_t)ms * 1000);
+    (void)send_message(message);
+}
+
 /* ---- the thread ---- */
 
 static void *notify_thread(void *data)

@@ -22,6 +22,8 @@ void notify_stop(struct notify *notify);
 
 /* Reports a configuration reload (SIGHUP). Thread-safe. */
 void notify_reload(void);
+/* Asks the service manager to wait at least `ms` longer for the shutdown. Thread-safe. */
+void notify_extend_timeout(unsigned ms);
 /* Reports the error that makes the process exit. */
 void notify_failure(int errnum, const char *text);
 

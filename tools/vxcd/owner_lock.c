@@ -1,12 +1,13 @@
 #include "owner_lock.h"
 
+#include "signals.h"
+
 #include "base/log/logger.h"
 #include "base/system/thread.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
-#include <signal.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -29,7 +30,7 @@ static void *stop_when_all_owners_exit(void *data)
         (void)poll(NULL, 0, RETRY_MS);
     }
     vxc_logger_event(&owner_lock->logger, VXC_LOGGED_OWNERS_GONE, "action=stop");
-    (void)kill(getpid(), SIGTERM); /* cannot fail */
+    signals_request_stop();
     return NULL;
 }
 

@@ -8,7 +8,7 @@
 #include "node/config/config.h"
 
 /* Does nothing without the option. Otherwise leaves the parent's session, so that its terminal's
- * signals do not stop the node, and starts a thread that raises SIGTERM when it has locked the
+ * signals do not stop the node, and starts a thread that stops the node when it has locked the
  * whole file. That lock is held until exit. VXC_EINVAL: the file cannot be opened or locked. */
 [[nodiscard]] int owner_lock_start_monitor(const struct vxc_config *config, struct vxc_error *err);
 

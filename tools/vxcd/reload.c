@@ -6,13 +6,15 @@
 #include "node/config/changes.h"
 
 #include <inttypes.h>
+#include <pthread.h>
 #include <string.h>
 
-/* Process-wide state. After reload_init(), only the signal thread uses it. */
+/* Process-wide state. */
 static int saved_argc;
 static char **saved_argv;
 static const struct vxc_config *initial_config;
 static struct vxc_config reloaded_config;
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* for changes of the fields below */
 static struct {
     enum vxc_log_level level;
     bool json;
@@ -22,12 +24,14 @@ static bool debug_forced;
 
 static void apply_log_options(const struct vxc_config *config)
 {
+    (void)pthread_mutex_lock(&lock);
     active.level = config->log_level;
     active.json = strcmp(config->log_format, "json") == 0;
     active.slow_ms = config->slow_request_ms;
     vxc_logger_set_format(active.json ? VXC_LOGGER_FORMAT_JSON : VXC_LOGGER_FORMAT_TEXT);
     vxc_logger_set_level(debug_forced ? VXC_LOG_DEBUG : active.level);
     vxc_slow_request_set_threshold(active.slow_ms);
+    (void)pthread_mutex_unlock(&lock);
 }
 
 void reload_init(int argc, char **argv, const struct vxc_config *config)
@@ -63,7 +67,10 @@ void reload_options(const struct vxc_logger *logger)
 
 bool reload_toggle_debug(void)
 {
-    debug_forced = !debug_forced;
-    vxc_logger_set_level(debug_forced ? VXC_LOG_DEBUG : active.level);
-    return debug_forced;
+    (void)pthread_mutex_lock(&lock);
+    const bool is_on = debug_forced = !debug_forced;
+
+    vxc_logger_set_level(is_on ? VXC_LOG_DEBUG : active.level);
+    (void)pthread_mutex_unlock(&lock);
+    return is_on;
 }

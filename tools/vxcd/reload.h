@@ -11,10 +11,10 @@
 void reload_init(int argc, char **argv, const struct vxc_config *config);
 
 /* Reloads the options, and logs changes and which of them need a restart. If one is invalid,
- * nothing changes. */
+ * nothing changes. Only one thread at a time may call this. */
 void reload_options(const struct vxc_logger *logger);
 
-/* Toggles debug logging. Returns true if it is now on. */
+/* Toggles debug logging. Returns true if it is now on. Does not wait for the files of a reload. */
 bool reload_toggle_debug(void);
 
 #endif

@@ -2,9 +2,9 @@
 
 #include "notify.h"
 #include "reload.h"
+#include "shutdown.h"
 
 #include "base/error.h"
-#include "base/log/async_output.h"
 #include "base/log/logger.h"
 #include "base/system/clock.h"
 #include "base/system/thread.h"
@@ -26,8 +26,12 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct vxc_logger logger;
 static struct vxc_node *created_node; /* the node, starting or running */
 static struct vxc_node *running_node;
-static bool started;        /* startup is over */
-static uint64_t stopped_ms; /* time of the last stop request; 0 = never */
+static const char *data_directory;
+static bool started; /* startup is over */
+static bool is_stopping;
+static bool is_own_request;  /* the next stop signal is from signals_request_stop() */
+static uint64_t signaled_ms; /* time of the first other stop signal; 0 = never */
+static bool is_reloading, is_reload_due;
 
 static void fill_signal_set(sigset_t *set)
 {
@@ -53,13 +57,83 @@ void signals_block(void)
     (void)signal(SIGCHLD, getpid() == 1 ? SIG_IGN : SIG_DFL);
 }
 
-static void abort_startup(int number)
+/* ---- stopping; these functions require the lock ---- */
+
+[[noreturn]] static void exit_at_signal(int number)
 {
-    vxc_logger_event(&logger, VXC_LOGGED_STOPPED, "signal=SIG%s during=start",
-                     sigabbrev_np(number));
-    (void)vxc_async_output_flush(STDERR_FILENO, 1000);
-    _exit(0); /* as safe as a power failure: nothing was acknowledged yet */
+    vxc_logger_event(&logger, VXC_LOGGED_STOPPED, "signal=SIG%s during=%s", sigabbrev_np(number),
+                     started ? "shutdown" : "start");
+    shutdown_exit_now(0);
 }
+
+static void begin_shutdown(void)
+{
+    if (!is_stopping) {
+        is_stopping = true;
+        if (running_node != NULL) {
+            vxc_node_stop(running_node);
+        }
+        shutdown_start_watchdog(&logger, data_directory);
+    }
+}
+
+static void on_stop_signal(int number)
+{
+    const bool is_repeated = !is_own_request && signaled_ms != 0 &&
+                             vxc_clock_now_ms() - signaled_ms >= DUPLICATE_SIGNAL_MS;
+
+    if (!started || is_repeated) {
+        exit_at_signal(number);
+    }
+    begin_shutdown();
+    if (!is_own_request && signaled_ms == 0) {
+        signaled_ms = vxc_clock_now_ms();
+    }
+    is_own_request = false;
+}
+
+/* ---- reloading ---- */
+
+/* A separate thread, because the configuration file may be on a disk that hangs. */
+static void *reload_while_due(void *data)
+{
+    (void)pthread_setname_np(pthread_self(), "vxcd-reload"); /* only for diagnostics */
+    (void)pthread_mutex_lock(&lock);
+    while (is_reload_due) {
+        const struct vxc_logger copy = logger;
+
+        is_reload_due = false;
+        (void)pthread_mutex_unlock(&lock);
+        reload_options(&copy);
+        notify_reload();
+        (void)pthread_mutex_lock(&lock);
+    }
+    is_reloading = false;
+    (void)pthread_mutex_unlock(&lock);
+    return data;
+}
+
+/* Requires the lock. */
+static void start_reload(void)
+{
+    pthread_t thread;
+
+    is_reload_due = true;
+    if (is_reloading) {
+        return;
+    }
+    const int rc = vxc_thread_create(&thread, reload_while_due, NULL);
+
+    is_reloading = rc == 0;
+    if (is_reloading) {
+        (void)pthread_detach(thread); /* cannot fail */
+    } else {
+        vxc_logger_event(&logger, VXC_LOGGED_OPTIONS_REFUSED, "why=\"cannot start a thread: %s\"",
+                         strerror(rc));
+    }
+}
+
+/* ---- the signal thread ---- */
 
 static void on_signal(int number)
 {
@@ -68,23 +142,15 @@ static void on_signal(int number)
 
         vxc_logger_event(&logger, VXC_LOGGED_SIGNAL, "signal=SIGHUP; reloading %s",
                          has_tls ? "the configuration and the TLS files" : "the configuration");
-        reload_options(&logger);
-        notify_reload();
+        start_reload();
     } else if (number == SIGUSR1 && created_node != NULL) {
         vxc_logger_event(&logger, VXC_LOGGED_SIGNAL, "signal=SIGUSR1; the log level is %s",
                          reload_toggle_debug() ? "debug until the next SIGUSR1"
                                                : "back to its configured value");
     } else if (number == SIGHUP || number == SIGUSR1 || number == SIGUSR2) {
         vxc_logger_event(&logger, VXC_LOGGED_SIGNAL, "signal=SIG%s; ignored", sigabbrev_np(number));
-    } else if (running_node != NULL) {
-        const uint64_t now_ms = vxc_clock_ms(vxc_clock_system());
-
-        if (stopped_ms == 0 || now_ms - stopped_ms >= DUPLICATE_SIGNAL_MS) {
-            vxc_node_stop(running_node);
-            stopped_ms = now_ms;
-        }
-    } else if (!started) {
-        abort_startup(number);
+    } else {
+        on_stop_signal(number);
     }
 }
 
@@ -120,10 +186,11 @@ int signals_start_thread(void)
     return 0;
 }
 
-void signals_configure_logger(const struct vxc_config *options)
+void signals_configure(const struct vxc_config *options)
 {
     (void)pthread_mutex_lock(&lock);
     vxc_config_init_logger(options, options->log_level, &logger);
+    data_directory = options->data;
     (void)pthread_mutex_unlock(&lock);
 }
 
@@ -145,5 +212,16 @@ void signals_set_stop_target(struct vxc_node *node)
     }
     created_node = running_node = node;
     started = true;
+    if (node == NULL) {
+        begin_shutdown();
+    }
     (void)pthread_mutex_unlock(&lock);
+}
+
+void signals_request_stop(void)
+{
+    (void)pthread_mutex_lock(&lock);
+    is_own_request = true;
+    (void)pthread_mutex_unlock(&lock);
+    (void)kill(getpid(), SIGTERM); /* cannot fail */
 }

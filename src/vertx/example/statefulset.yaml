@@ -34,7 +34,8 @@ spec:
       labels: {app: example}
     spec:
       # An hour for the preStop hook, and 30 s after SIGTERM: the application calls vertx.close(), which leaves the
-      # cluster and then stops vxcd. A failed probe allows only the latter.
+      # cluster and then stops vxcd. A failed probe allows only the latter. The application's shutdown hook needs a
+      # timeout, or a JVM that hangs uses the whole hour.
       terminationGracePeriodSeconds: 3630
       automountServiceAccountToken: false
       enableServiceLinks: false

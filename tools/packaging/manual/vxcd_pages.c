@@ -57,7 +57,9 @@ static void write_program_page(const struct roff *r)
     roff_section(page, "SIGNALS");
     roff_term(page, "SIGTERM, SIGINT, SIGPWR", NULL,
               "shut down gracefully: finish the requests in flight, transfer the primary role, "
-              "write the state to disk and exit 0; a second signal stops the node immediately");
+              "write the state to disk and exit 0; a second signal exits immediately, and a "
+              "shutdown that "
+              "makes no progress for 50 seconds exits with status 70");
     roff_term(
         page, "SIGHUP", NULL,
         "reload the configuration file and the TLS files, and log any change that needs a restart");

@@ -5,7 +5,8 @@
 {{- $backupVolume := include "vxc.backupVolume" . -}}
 {{- $quota := include "vxc.defaultQuota" . -}}
 {{ include "vxc.pod" . }}
-# An hour for the preStop hook, and 30 s for vxcd. A failed probe allows only the latter.
+# An hour for the preStop hook, and 30 s for vxcd. A failed probe allows only the latter. A member that hangs does not
+# use that hour: the hook fails within seconds, and vxcd exits within a minute of SIGTERM.
 terminationGracePeriodSeconds: 3630
 {{- $members := dict "matchLabels" (include "vxc.memberLabels" . | fromYaml) | toJson }}
 affinity:

@@ -13,12 +13,15 @@ import sun.misc.SignalHandler;
 /** The module "process" of host.h. */
 final class HostProcess implements Host_Process, SignalHandler {
     private static final String[] SIGNAL_NAMES = {"HUP", "INT", "USR1", "TERM"};
-    private static final int[] SIGNAL_NUMBERS = {1, 2, 10, 15}; // the module's, not the operating system's
+    private static final int SIGINT = 2;
+    private static final int SIGTERM = 15;
+    private static final int[] SIGNAL_NUMBERS = {1, SIGINT, 10, SIGTERM}; // the module's, not the operating system's
     /** The monotonic clock starts here, because the module subtracts timeouts from it and 0 means never. */
     private static final long START_NS = 1_000_000_000_000_000L;
 
     private final PagedMemory memory;
     private final HostThreads threads;
+    private final StopGuard stopGuard;
     private final long originNs = System.nanoTime() - START_NS;
     private final SecureRandom random = new SecureRandom();
     private final FileOutputStream out = new FileOutputStream(FileDescriptor.out);
@@ -28,6 +31,7 @@ final class HostProcess implements Host_Process, SignalHandler {
     HostProcess(PagedMemory memory, HostThreads threads) {
         this.memory = memory;
         this.threads = threads;
+        stopGuard = new StopGuard(threads);
         for (String name : SIGNAL_NAMES) {
             install(name, this);
         }
@@ -53,6 +57,9 @@ final class HostProcess implements Host_Process, SignalHandler {
     @Override
     public void raise(int number) {
         signals.add(number);
+        if (number == SIGINT || number == SIGTERM) {
+            stopGuard.onStopSignal();
+        }
     }
 
     @Override

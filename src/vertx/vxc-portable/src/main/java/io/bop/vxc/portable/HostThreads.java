@@ -3,6 +3,7 @@ package io.bop.vxc.portable;
 import com.dylibso.chicory.runtime.GlobalInstance;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
@@ -39,6 +40,15 @@ final class HostThreads implements Host_Threads {
     void resume(long context) {
         lock.lock();
         restore(context);
+    }
+
+    /** Whether the thread that runs the module lets another one run within this time. */
+    boolean yieldsWithin(long ms) throws InterruptedException {
+        if (!lock.tryLock(ms, TimeUnit.MILLISECONDS)) {
+            return false;
+        }
+        lock.unlock();
+        return true;
     }
 
     private long save() {

@@ -6,7 +6,7 @@ import java.io.IOException;
 /** Runs vxcd, which has been compiled from WebAssembly, on the services that src/portable/host.h declares. */
 public final class Main implements Host_ModuleImports {
     /** The status of vxcd for a fatal error. */
-    private static final int FATAL = 70;
+    static final int FATAL = 70;
 
     private final PagedMemory memory = new PagedMemory();
     private final HostThreads threads = new HostThreads();
