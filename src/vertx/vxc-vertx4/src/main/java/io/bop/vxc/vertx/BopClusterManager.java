@@ -280,6 +280,11 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
         }
 
         @Override
+        public boolean selectsInTurn() {
+            return selector.getClass().getName().startsWith("io.vertx.core.");
+        }
+
+        @Override
         public Context detach(Context context) {
             VertxInternal owner = (VertxInternal) vertx;
             ContextInternal old = (ContextInternal) context;

@@ -257,6 +257,11 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
         }
 
         @Override
+        public boolean selectsInTurn() {
+            return listener.getClass().getName().startsWith("io.vertx.core.");
+        }
+
+        @Override
         public Context detach(Context context) {
             return ((VertxInternal) vertx).contextBuilder().withThreadingModel(context.threadingModel())
                     .withCloseFuture(((VertxInternal) vertx).closeFuture())

@@ -24,6 +24,11 @@ public interface Host {
         step.run();
     }
 
+    /** Whether the event bus sends to an address's consumers in turn, and not by a selector of the application. */
+    default boolean selectsInTurn() {
+        return true;
+    }
+
     /** Closes the Vert.x instance, because its session has expired and {@code onExpired} is {@code close}. */
     void closeVertx();
 

@@ -20,9 +20,11 @@ import java.util.stream.Collectors;
  * only if no connected node has a consumer.
  *
  * <p>The event bus uses one list for both kinds of messages. While a node is disconnected, an interceptor switches the
- * list whenever the kind changes. The oldest supported Vert.x releases select the nodes only after an interceptor has
- * returned, when another thread may have switched the list back. There, a published message switches it for good.
- * Thread-safe.
+ * list whenever the kind changes. The event bus restarts its round robin with each list, so on an address that has had
+ * both kinds, this class chooses the consumer of each send.
+ *
+ * <p>The oldest supported Vert.x releases select the nodes only after an interceptor has returned, when another thread
+ * may have switched the list back. There, a published message switches it for good. Thread-safe.
  */
 final class Routes {
     private final Vertx vertx;
@@ -32,9 +34,17 @@ final class Routes {
     private final ThreadLocal<Boolean> intercepting = new ThreadLocal<>();
     private volatile boolean selectsAtOnce; // the event bus is known to select the nodes within next()
     // The following are guarded by this.
-    private final Map<String, List<RegistrationInfo>> mixed = new HashMap<>(); // lists with both kinds of nodes
+    private final Map<String, Mixed> mixed = new HashMap<>(); // by address
     private final Set<String> publishing = new HashSet<>(); // addresses whose latest message was published
     private Set<String> disconnected = Collections.emptySet();
+
+    /** The consumers of an address that has both kinds of nodes. */
+    private static final class Mixed {
+        List<RegistrationInfo> all;
+        List<RegistrationInfo> connected;
+        boolean switched; // a message has been published
+        long sends; // since then
+    }
 
     Routes(Vertx vertx, Host host) {
         this.vertx = vertx;
@@ -61,7 +71,11 @@ final class Routes {
     }
 
     synchronized void update(String address, List<RegistrationInfo> all) {
-        host.registrationsUpdated(new RegistrationUpdateEvent(address, select(address, all)));
+        pass(address, select(address, all));
+    }
+
+    private void pass(String address, List<RegistrationInfo> consumers) {
+        host.registrationsUpdated(new RegistrationUpdateEvent(address, consumers));
     }
 
     /** Returns the consumers for the next messages to the address. */
@@ -75,7 +89,9 @@ final class Routes {
             mixed.remove(address);
             return all;
         }
-        mixed.put(address, all);
+        Mixed consumers = mixed.computeIfAbsent(address, added -> new Mixed());
+        consumers.all = all;
+        consumers.connected = connected;
         return publishing.contains(address) ? all : connected;
     }
 
@@ -109,14 +125,23 @@ final class Routes {
 
     /** Holds the monitor until the event bus has selected the nodes, so that no other thread switches the list. */
     private synchronized void route(String address, DeliveryContext<Object> delivery) {
-        setPublishing(address, !delivery.send());
+        Mixed consumers = mixed.get(address);
+        if (delivery.send() && consumers != null && consumers.switched && host.selectsInTurn()) {
+            publishing.remove(address);
+            int turn = (int) (consumers.sends++ % consumers.connected.size());
+            pass(address, Collections.singletonList(consumers.connected.get(turn)));
+        } else {
+            setPublishing(address, !delivery.send());
+        }
         delivery.next();
     }
 
     private synchronized void setPublishing(String address, boolean published) {
         boolean changed = !disconnected.isEmpty() && (published ? publishing.add(address) : publishing.remove(address));
-        if (changed && isMixed(address)) {
-            update(address, mixed.get(address));
+        Mixed consumers = mixed.get(address);
+        if (changed && consumers != null) {
+            consumers.switched = true;
+            pass(address, published ? consumers.all : consumers.connected);
         }
     }
 }

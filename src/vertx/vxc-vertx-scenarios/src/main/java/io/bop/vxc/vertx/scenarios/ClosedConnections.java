@@ -24,6 +24,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -103,7 +105,7 @@ public abstract class ClosedConnections extends Scenario {
         byte[] info = new JsonObject().put("host", address.host()).put("port", address.port()).toBuffer().getBytes();
         Wait.of(session.openSession(Wait.NEVER_MS, "far"));
         Wait.of(session.nodes().join("far", info));
-        for (String each : new String[] {"alone", "unused", "shared", "mixed"}) {
+        for (String each : new String[] {"alone", "unused", "shared", "mixed", "spread"}) {
             Wait.of(session.registrations().add(each, new Registration("far", 1, new byte[0])));
         }
         List<String> alone = consume(far, "alone");
@@ -122,6 +124,7 @@ public abstract class ClosedConnections extends Scenario {
         assertEquals(Collections.singletonList("before"), sharedFar);
 
         assertMixedMessagesArrive(far);
+        assertSendsAreSpread(far);
 
         network.heal();
         Wait.of(session.nodes().setInfo(info));
@@ -147,8 +150,33 @@ public abstract class ClosedConnections extends Scenario {
             Wait.until("none is lost",
                     () -> published.get() == 1 + expected && sentFar.get() + sentNear.get() == expected);
         }
-        if (!System.getProperty("vertxVersion").matches("(4[.]5|5[.]0)[.]0")) {
+        if (switchesRoutes()) {
             assertEquals(0, sentFar.get());
+        }
+    }
+
+    private static boolean switchesRoutes() {
+        return !System.getProperty("vertxVersion").matches("(4[.]5|5[.]0)[.]0");
+    }
+
+    /** Each of three connected consumers, two of them on one node, gets a third of the sends. */
+    private void assertSendsAreSpread(Node far) {
+        Node third = joinHa(config(server));
+        List<List<String>> received = Arrays.asList(consume(near, "spread"), consume(third, "spread"),
+                consume(third, "spread"), consume(far, "spread"));
+        Wait.until("it knows the connected ones", () -> near.listeners("spread").size() == 3);
+        near.vertx.eventBus().publish("spread", "published");
+        Wait.until("the address is cached", () -> received.stream().noneMatch(List::isEmpty));
+
+        for (int i = 0; i < 3 * MESSAGES; i++) {
+            near.vertx.eventBus().send("spread", "sent").publish("spread", "published");
+        }
+
+        Supplier<List<Integer>> sent = () -> received.stream().map(each -> Collections.frequency(each, "sent"))
+                .collect(Collectors.toList());
+        Wait.until("all have arrived", () -> sent.get().stream().mapToInt(each -> each).sum() == 3 * MESSAGES);
+        if (switchesRoutes()) {
+            assertEquals(Arrays.asList(MESSAGES, MESSAGES, MESSAGES, 0), sent.get());
         }
     }
 
