@@ -8,8 +8,9 @@ import java.util.regex.Pattern;
 
 /**
  * The classes that Java serialization may write and read: JDK and Kotlin value types, and those that the application
- * adds. Data in a shared map cannot instantiate any other class. An array is allowed if its element type is. A class's
- * serializable superclasses, nested classes, enums and field types must be on the list too. Immutable.
+ * adds. Data in a shared map cannot instantiate any other class; enums need no entry. An array is allowed if its
+ * element type is. A class's serializable superclasses, nested classes and field types must be on the list too.
+ * Immutable.
  *
  * @hidden
  */
@@ -66,6 +67,17 @@ public final class AllowList {
         "java.util.concurrent.atomic.AtomicLongArray", "java.util.concurrent.atomic.AtomicReference",
         "java.util.concurrent.atomic.DoubleAdder$SerializationProxy",
         "java.util.concurrent.atomic.LongAdder$SerializationProxy",
+        "java.util.Collections$AsLIFOQueue", "java.util.Collections$CheckedCollection",
+        "java.util.Collections$CheckedList", "java.util.Collections$CheckedMap",
+        "java.util.Collections$CheckedNavigableMap", "java.util.Collections$CheckedNavigableSet",
+        "java.util.Collections$CheckedQueue", "java.util.Collections$CheckedRandomAccessList",
+        "java.util.Collections$CheckedSet", "java.util.Collections$CheckedSortedMap",
+        "java.util.Collections$CheckedSortedSet", "java.util.Collections$CopiesList",
+        "java.util.Collections$SequencedSetFromMap", "java.util.Collections$UnmodifiableSequencedCollection",
+        "java.util.Collections$UnmodifiableSequencedMap", "java.util.Collections$UnmodifiableSequencedSet",
+        "java.util.TreeMap$AscendingSubMap", "java.util.TreeMap$DescendingSubMap", "java.util.TreeMap$NavigableSubMap",
+        "java.util.concurrent.ConcurrentHashMap$EntrySetView", "java.util.concurrent.ConcurrentHashMap$ValuesView",
+        "java.util.concurrent.ConcurrentSkipListMap$SubMap", "java.util.concurrent.LinkedTransferQueue",
         "sun.util.BuddhistCalendar", "sun.util.calendar.ZoneInfo",
         // element types of arrays, such as the one in Arrays.asList("a", 1)
         "java.io.Serializable", "java.lang.CharSequence", "java.lang.Comparable", "java.util.Collection",

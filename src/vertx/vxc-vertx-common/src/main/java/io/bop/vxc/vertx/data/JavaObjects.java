@@ -10,12 +10,15 @@ import java.io.ObjectOutputStream;
 import java.io.ObjectStreamClass;
 import java.io.ObjectStreamException;
 import java.io.OutputStream;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Java serialization behind an allow-list, which every class of a stream has to be on, at writing as at reading, before
- * it is loaded. Bounds of depth, references and array lengths are added to the JVM's own filter (Java 9, and Java 8
+ * Java serialization behind an allow-list, which every class but an enum has to be on, at writing as at reading, before
+ * it is used. Bounds of depth, references and array lengths are added to the JVM's own filter (Java 9, and Java 8
  * since its update 121); without one nothing is read.
  */
 final class JavaObjects {
@@ -37,6 +40,7 @@ final class JavaObjects {
      */
     static final int READ_MS_MAX = 5000;
     private static final String KOTLIN_BUILDERS = "kotlin.collections.builders.";
+    private static final Class<?> COPIES_LIST = Collections.nCopies(1, "").getClass();
 
     private final AllowList allowed;
     private final int depthMax;
@@ -81,9 +85,18 @@ final class JavaObjects {
     }
 
     private void check(String className, String verb) {
-        if (!allowed.allows(className)) {
+        if (!allowed.allows(className) && !isEnum(AllowList.elementOf(className))) {
             throw new ValueException(AllowList.elementOf(className) + " is not allowed to be " + verb
                     + ": add it to serialization.allow in vxc.json, or make it a ClusterSerializable");
+        }
+    }
+
+    /** A stream only names a constant. It cannot create one, or set its fields. */
+    private static boolean isEnum(String className) {
+        try {
+            return Classes.load(className).isEnum();
+        } catch (ClassNotFoundException | LinkageError e) {
+            return false;
         }
     }
 
@@ -92,6 +105,15 @@ final class JavaObjects {
 
         Output(OutputStream out) throws IOException {
             super(out);
+            enableReplaceObject(true);
+        }
+
+        /** A reader refuses a list that is longer than its bytes, which could exhaust the memory of its users. */
+        @Override
+        protected Object replaceObject(Object object) {
+            int copies = COPIES_LIST.isInstance(object) ? ((List<?>) object).size() : 0;
+            return copies > ARRAY_LENGTH_GRANTED && copies <= REFERENCES_MAX
+                    ? Collections.unmodifiableList(new ArrayList<>((List<?>) object)) : object;
         }
 
         @Override

@@ -94,7 +94,7 @@ class HostileValuesTest {
     void aClassThatIsNotListedCannotHide() {
         Order order = new Order("x", Order.Status.OPEN);
         for (Object value : new Object[] {order, new Order[0], new Order[1][1], new Object[] {order}, Order.class,
-            Order.Status.OPEN, new ArrayList<>(Collections.singletonList(order)), Collections.singleton(order),
+            new ArrayList<>(Collections.singletonList(order)), Collections.singleton(order),
             new HashMap<>(Collections.singletonMap("k", new HashMap<>(Collections.singletonMap(1, order))))}) {
             assertTrue(refusal(stream(value)).startsWith("io.bop.vxc.vertx.data.Order"), value.toString());
         }
@@ -180,6 +180,11 @@ class HostileValuesTest {
         byte[] list = patched(stream(new ArrayList<>(Collections.singletonList("k"))),
                 "sizexp\0\0\0\u0001", "sizexp\u007f\u00ff\u00ff\u00f0");
         assertTrue(refusal(list).contains("array length no greater than its size in bytes"));
+    }
+
+    @Test
+    void aListOfCopiesCannotClaimMoreThanItsBytes() {
+        assertTrue(refusal(stream(Collections.nCopies(Integer.MAX_VALUE, 0))).contains("array length no greater"));
     }
 
     @Test

@@ -5,7 +5,9 @@ import static java.util.Collections.singletonMap;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import java.lang.reflect.Method;
 import java.sql.Time;
 import java.sql.Timestamp;
 import java.time.ZoneId;
@@ -15,7 +17,12 @@ import java.time.temporal.WeekFields;
 import java.util.Calendar;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.Hashtable;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.LinkedList;
 import java.util.Locale;
 import java.util.Properties;
 import java.util.Set;
@@ -32,6 +39,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.LinkedBlockingDeque;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.LinkedTransferQueue;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.AtomicReference;
@@ -71,7 +79,21 @@ class JdkTypesTest {
                 Collections.synchronizedSortedSet(set), Collections.synchronizedNavigableSet(set),
                 Collections.synchronizedSortedMap(map), Collections.synchronizedNavigableMap(map),
                 Collections.emptySortedSet(), Collections.emptySortedMap(), asList("a", 1),
-                asList(asList(1), asList(2)), asList(singletonMap(1, 2)));
+                asList(asList(1), asList(2)), asList(singletonMap(1, 2)), Collections.nCopies(3, "a"),
+                Collections.checkedList(asList(1), Integer.class), Collections.checkedSet(concurrent, Integer.class),
+                Collections.checkedNavigableSet(set, Integer.class), map.headMap("a"), map.descendingMap(),
+                Collections.checkedNavigableMap(map, String.class, Integer.class),
+                new ConcurrentSkipListMap<>(map).headMap("a"), Order.Status.OPEN, EnumSet.allOf(Thread.State.class),
+                new EnumMap<>(singletonMap(Order.Status.OPEN, 1)), asList(Order.Status.values()), Sign.MINUS);
+    }
+
+    private enum Sign {
+        MINUS {
+            @Override
+            public String toString() {
+                return "-";
+            }
+        }
     }
 
     static Stream<Object> withoutEquals() {
@@ -79,7 +101,11 @@ class JdkTypesTest {
                 new AtomicIntegerArray(new int[] {1}), new AtomicLongArray(new long[] {1}), new LongAdder(),
                 new DoubleAdder(), new ConcurrentLinkedQueue<>(asList(1, 2)), new ConcurrentLinkedDeque<>(asList(1, 2)),
                 new LinkedBlockingQueue<>(asList(1, 2)), new LinkedBlockingDeque<>(asList(1, 2)),
-                new ArrayBlockingQueue<>(1000, true, asList(1, 2)));
+                new ArrayBlockingQueue<>(1000, true, asList(1, 2)), new LinkedTransferQueue<>(asList(1, 2)),
+                Collections.asLifoQueue(new LinkedList<>(asList(1, 2))),
+                Collections.checkedQueue(new LinkedList<>(asList(1, 2)), Integer.class),
+                new ConcurrentHashMap<>(singletonMap(1, 2)).values(),
+                new ConcurrentHashMap<>(singletonMap(1, 2)).entrySet());
     }
 
     @ParameterizedTest(name = "{index}")
@@ -99,8 +125,25 @@ class JdkTypesTest {
     }
 
     @Test
+    void sequencedCollectionsSurviveARoundTrip() throws ReflectiveOperationException {
+        for (Method factory : Collections.class.getMethods()) { // they are absent before Java 21
+            if (factory.getName().contains("Sequenced")) {
+                Object value = factory.invoke(null,
+                        factory.getName().endsWith("Map") ? new LinkedHashMap<>() : new LinkedHashSet<>());
+                assertSame(value.getClass(), VALUES.decode(VALUES.encode(value)).getClass());
+            }
+        }
+    }
+
+    @Test
+    void aListOfCopiesMayBeLongButNotEndless() {
+        assertEquals(Collections.nCopies(10_000, 0), VALUES.decode(VALUES.encode(Collections.nCopies(10_000, 0))));
+        assertThrows(ValueException.class, () -> VALUES.encode(Collections.nCopies(Integer.MAX_VALUE, 0)));
+    }
+
+    @Test
     void knownGadgetsAreNotAllowed() {
-        for (String name : asList("java.net.URL", "java.util.PriorityQueue", "java.util.Collections$CopiesList",
+        for (String name : asList("java.net.URL", "java.util.PriorityQueue",
                 "java.util.concurrent.PriorityBlockingQueue", "java.util.concurrent.atomic.AtomicReferenceArray",
                 "java.security.SignedObject", "java.rmi.MarshalledObject", "com.sun.rowset.JdbcRowSetImpl",
                 "javax.sql.rowset.BaseRowSet", "javax.naming.Reference", "javax.swing.UIDefaults",

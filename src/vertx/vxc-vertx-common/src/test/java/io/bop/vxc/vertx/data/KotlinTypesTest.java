@@ -112,8 +112,6 @@ class KotlinTypesTest {
         assertRejected("Lambda is not allowed", () -> VALUES.encode((Function0<Integer> & Serializable) () -> 1));
         assertRejected("Reference1Impl is not allowed",
                 () -> VALUES.encode(new PropertyReference1Impl(String.class, "length", "length()I", 0)));
-        assertRejected("Thread$State is not allowed",
-                () -> VALUES.encode(EnumEntriesKt.enumEntries(Thread.State.values())));
         assertRejected("IllegalStateException is not allowed",
                 () -> VALUES.encode(result(ResultKt.createFailure(new IllegalStateException()))));
     }
