@@ -2,7 +2,6 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -37,7 +36,7 @@ public final class Runner implements TestExecutionListener {
     }
 
     public static void main(String[] arguments) throws IOException {
-        Runner runner = new Runner(new PrintStream(arguments[0], StandardCharsets.UTF_8));
+        Runner runner = new Runner(new PrintStream(arguments[0], "UTF-8"));
         Launcher launcher = LauncherFactory.create();
         for (int i = 1; i < arguments.length; i++) {
             Map<Boolean, List<String>> words = Stream.of(arguments[i].split(","))
@@ -107,7 +106,7 @@ public final class Runner implements TestExecutionListener {
     private void printTrace(Throwable failure) {
         StringWriter trace = new StringWriter();
         failure.printStackTrace(new PrintWriter(trace));
-        trace.toString().lines().filter(line -> !line.startsWith("\tat org.junit."))
+        Stream.of(trace.toString().split("\n")).filter(line -> !line.startsWith("\tat org.junit."))
                 .forEach(line -> output.println("# " + line));
     }
 }

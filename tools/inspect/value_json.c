@@ -144,11 +144,32 @@ char vxc_value_json_kind(struct vxc_slice text)
 
 /* ---- numbers ---- */
 
+constexpr size_t DIGITS_SIZE = 32; /* bytes of a double in the format %.16e */
+
+static bool identifies(const char *digits, double magnitude, bool single)
+{
+    return (single ? (double)strtof(digits, NULL) : strtod(digits, NULL)) == magnitude;
+}
+
+/* Returns whether a number with so many decimals identifies the magnitude. */
+static bool write_digits(double magnitude, bool single, int decimals, char digits[DIGITS_SIZE])
+{
+    char *last = &digits[decimals + 1];
+
+    (void)snprintf(digits, DIGITS_SIZE, "%.*e", decimals, magnitude);
+    /* Above a power of two, the next number is twice as far away as below it, so the closest
+     * digits can fail where the next higher ones do not. A carry would give a shorter number. */
+    if (!identifies(digits, magnitude, single) && *last != '9') {
+        ++*last;
+    }
+    return identifies(digits, magnitude, single);
+}
+
 const char *vxc_value_format_real(double number, bool single, char text[VXC_VALUE_REAL_SIZE])
 {
     const char *sign = signbit(number) ? "-" : "";
     const double magnitude = signbit(number) ? -number : number;
-    char shortest[32];
+    char shortest[DIGITS_SIZE];
     int decimals = 0;
 
     if (!isfinite(number)) {
@@ -157,9 +178,8 @@ const char *vxc_value_format_real(double number, bool single, char text[VXC_VALU
         return text;
     }
     do {
-        (void)snprintf(shortest, sizeof shortest, "%.*e", ++decimals, magnitude);
-    } while (decimals < 16 &&
-             (single ? (double)strtof(shortest, NULL) : strtod(shortest, NULL)) != magnitude);
+        decimals++;
+    } while (!write_digits(magnitude, single, decimals, shortest) && decimals < 16);
 
     const int exponent = (int)strtol(shortest + decimals + 3, NULL, 10);
 

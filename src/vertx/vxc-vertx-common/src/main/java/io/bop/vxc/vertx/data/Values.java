@@ -28,9 +28,9 @@ import java.util.Arrays;
  * <tr><td>{@code l:}</td><td>Long</td><td>decimal</td></tr>
  * <tr><td>{@code h:}</td><td>Short</td><td>decimal</td></tr>
  * <tr><td>{@code y:}</td><td>Byte</td><td>decimal</td></tr>
- * <tr><td>{@code f:}</td><td>Float</td><td>the output of {@link Float#toString}: {@code 1.5}, {@code -0.0},
- *     {@code 1.0E10}, {@code NaN}, {@code -Infinity}</td></tr>
- * <tr><td>{@code d:}</td><td>Double</td><td>the output of {@link Double#toString}</td></tr>
+ * <tr><td>{@code f:}</td><td>Float</td><td>the output of {@link Float#toString} since Java 19: {@code 1.5},
+ *     {@code -0.0}, {@code 1.0E10}, {@code NaN}, {@code -Infinity}</td></tr>
+ * <tr><td>{@code d:}</td><td>Double</td><td>the same for {@link Double#toString}</td></tr>
  * <tr><td>{@code t:}</td><td>Boolean</td><td>{@code true} or {@code false}</td></tr>
  * <tr><td>{@code c:}</td><td>Character</td><td>the UTF-16 code unit in decimal</td></tr>
  * <tr><td>{@code b:}</td><td>byte[]</td><td>raw bytes</td></tr>
@@ -124,9 +124,9 @@ public final class Values {
         } else if (type == Byte.class) {
             return ofText('y', value.toString());
         } else if (type == Float.class) {
-            return ofText('f', value.toString());
+            return ofText('f', Decimals.text((Float) value));
         } else if (type == Double.class) {
-            return ofText('d', value.toString());
+            return ofText('d', Decimals.text((Double) value));
         } else if (type == Boolean.class) {
             return ofText('t', value.toString());
         } else if (type == Character.class) {
@@ -136,9 +136,9 @@ public final class Values {
         } else if (value instanceof Buffer) {
             return tagged('B', ((Buffer) value).getBytes());
         } else if (type == JsonObject.class) {
-            return ofText('j', escapeHalfPairs(((JsonObject) value).encode()));
+            return ofText('j', escapeHalfPairs(Decimals.in((JsonObject) value).encode()));
         } else if (type == JsonArray.class) {
-            return ofText('a', escapeHalfPairs(((JsonArray) value).encode()));
+            return ofText('a', escapeHalfPairs(Decimals.in((JsonArray) value).encode()));
         } else if (ClusterObjects.accepts(value)) {
             return tagged('k', (type.getName() + '\0').getBytes(UTF_8), ClusterObjects.write(value));
         } else if (value instanceof Serializable) {

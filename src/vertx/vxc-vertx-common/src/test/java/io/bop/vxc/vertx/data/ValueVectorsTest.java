@@ -12,7 +12,10 @@ import io.vertx.ext.web.sstore.AbstractSession;
 import io.vertx.ext.web.sstore.impl.SharedDataSessionImpl;
 import java.io.ByteArrayOutputStream;
 import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
+import java.util.EnumSet;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -59,6 +62,13 @@ class ValueVectorsTest {
                 return new UUID(0x0123456789abcdefL, 0xfedcba9876543210L);
             case "enum":
                 return TimeUnit.DAYS;
+            case "enum-set":
+                return EnumSet.of(Thread.State.WAITING, Thread.State.NEW);
+            case "list":
+                return new ArrayList<>(Arrays.asList(2e23, 123456791234f, Collections.nCopies(2, Thread.State.NEW)));
+            case "json-numbers":
+                return new JsonObject().put("d", 2e23).put("f", 123456791234f).put("zero", -0.0)
+                        .put("within", new JsonArray().add(Collections.singletonMap("d", Arrays.asList(0x1p60))));
             case "array":
                 return new int[][] {{1}};
             case "session":
