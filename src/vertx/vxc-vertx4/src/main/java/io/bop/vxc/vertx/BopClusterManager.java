@@ -169,8 +169,7 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
 
     @Override
     public void leave(Promise<Void> promise) {
-        ContextInternal context = promise instanceof PromiseInternal
-                ? ((PromiseInternal<Void>) promise).context() : null;
+        Context context = contextOf(promise);
         answer(promise, () -> leave(context == null ? null : context.owner()));
     }
 
@@ -207,18 +206,23 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
 
     @Override
     public <K, V> void getAsyncMap(String name, Promise<AsyncMap<K, V>> promise) {
+        Contexts.continueOn(node(), contextOf(promise));
         promise.complete(node().asyncMap(name));
     }
 
     @Override
     public void getCounter(String name, Promise<Counter> promise) {
+        Contexts.continueOn(node(), contextOf(promise));
         promise.complete(node().counter(name));
     }
 
     @Override
     public void getLockWithTimeout(String name, long timeoutMs, Promise<Lock> promise) {
-        Context holder = promise instanceof PromiseInternal ? ((PromiseInternal<Lock>) promise).context() : null;
-        answer(Vertx::getOrCreateContext, promise, () -> node().lock(name, timeoutMs, holder));
+        answer(promise, () -> node().lock(name, timeoutMs, contextOf(promise)));
+    }
+
+    private static Context contextOf(Promise<?> promise) {
+        return promise instanceof PromiseInternal ? ((PromiseInternal<?>) promise).context() : null;
     }
 
     private static <T> void answer(Promise<T> promise, Supplier<CompletionStage<T>> call) {
@@ -275,13 +279,13 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
         }
 
         @Override
-        public void closeVertx() {
-            vertx.close();
+        public boolean selectsInTurn() {
+            return selector.getClass().getName().startsWith("io.vertx.core.");
         }
 
         @Override
-        public boolean selectsInTurn() {
-            return selector.getClass().getName().startsWith("io.vertx.core.");
+        public void closeVertx() {
+            vertx.close();
         }
 
         @Override

@@ -44,6 +44,11 @@ class VertxDeployments implements Deployments {
     }
 
     @Override
+    public boolean isClosing(Context undeployed) {
+        return !((ContextInternal) undeployed).closeFuture().future().isComplete();
+    }
+
+    @Override
     public Context unwrap(Context context) {
         return ((ContextInternal) context).unwrap();
     }

@@ -159,8 +159,7 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
 
     @Override
     public void leave(Completable<Void> promise) {
-        ContextInternal context = promise instanceof PromiseInternal
-                ? ((PromiseInternal<Void>) promise).context() : null;
+        Context context = contextOf(promise);
         answer(promise, () -> leave(context == null ? null : context.owner()));
     }
 
@@ -202,18 +201,23 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
 
     @Override
     public <K, V> void getAsyncMap(String name, Completable<AsyncMap<K, V>> promise) {
+        Contexts.continueOn(node(), contextOf(promise));
         promise.complete(node().asyncMap(name), null);
     }
 
     @Override
     public void getCounter(String name, Completable<Counter> promise) {
+        Contexts.continueOn(node(), contextOf(promise));
         promise.complete(node().counter(name), null);
     }
 
     @Override
     public void getLockWithTimeout(String name, long timeoutMs, Completable<Lock> promise) {
-        Context holder = promise instanceof PromiseInternal ? ((PromiseInternal<Lock>) promise).context() : null;
-        answer(Vertx::getOrCreateContext, promise, () -> node().lock(name, timeoutMs, holder));
+        answer(promise, () -> node().lock(name, timeoutMs, contextOf(promise)));
+    }
+
+    private static Context contextOf(Completable<?> promise) {
+        return promise instanceof PromiseInternal ? ((PromiseInternal<?>) promise).context() : null;
     }
 
     private static <T> void answer(Completable<T> promise, Supplier<CompletionStage<T>> call) {
@@ -252,13 +256,13 @@ public class BopClusterManager extends ClusterManagerBase implements ClusterMana
         }
 
         @Override
-        public void closeVertx() {
-            vertx.close();
+        public boolean selectsInTurn() {
+            return listener.getClass().getName().startsWith("io.vertx.core.");
         }
 
         @Override
-        public boolean selectsInTurn() {
-            return listener.getClass().getName().startsWith("io.vertx.core.");
+        public void closeVertx() {
+            vertx.close();
         }
 
         @Override

@@ -47,6 +47,11 @@ class VertxDeployments implements Deployments {
     }
 
     @Override
+    public boolean isClosing(Context undeployed) {
+        return undeployed.owner().deploymentIDs().contains(undeployed.deploymentID());
+    }
+
+    @Override
     public Context unwrap(Context context) {
         return ((ContextInternal) context).unwrap();
     }

@@ -72,7 +72,7 @@ public final class FencedData implements SharedData {
     }
 
     private <T> Future<T> onContext(T object) {
-        return Contexts.future(node.vertx(), completedFuture(object));
+        return Contexts.future(node, completedFuture(object), same -> same);
     }
 
     // ---- not fenced ----

@@ -2,9 +2,12 @@ package io.bop.vxc.vertx.data;
 
 import io.bop.vxc.HeldLock;
 import io.bop.vxc.vertx.node.ClusterNode;
+import io.bop.vxc.vertx.node.Contexts;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.shareddata.Lock;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
@@ -23,6 +26,8 @@ public final class FencedLock implements Lock {
     private final Context context;
     private final Consumer<HeldLock> release;
     private final Runnable ended;
+    private final CompletableFuture<String> revoked = new CompletableFuture<>();
+    private volatile boolean observed; // by lost()
 
     /** @hidden */
     public FencedLock(HeldLock held, Context context, Consumer<HeldLock> release) {
@@ -66,9 +71,34 @@ public final class FencedLock implements Lock {
         return false;
     }
 
-    /** Returns a future that completes with the reason if the lock is lost before it is released. */
+    /**
+     * Returns a future that completes with the reason if the lock is lost before the holder releases it, or the cluster
+     * manager releases it because it has stopped the holder's verticle.
+     */
     public Future<String> lost() {
-        return Future.fromCompletionStage(held.lost().whenComplete((reason, none) -> ended.run()), context);
+        observed = true;
+        // Not a promise of the context, whose worker pool may close with its verticle.
+        Promise<String> told = Promise.promise();
+        held.lost().thenAccept(reason -> Contexts.run(context, () -> {
+            ended.run(); // only now, because a section that occupies the context cannot know yet
+            told.tryComplete(reason);
+        }));
+        revoked.thenAccept(reason -> Contexts.run(context, () -> told.tryComplete(reason)));
+        return told.future();
+    }
+
+    /**
+     * Releases the lock for a holder that the manager has stopped.
+     *
+     * @param ifObserved runs before the handlers of {@link #lost}, if there can be any
+     * @hidden
+     */
+    public void revoke(String reason, Runnable ifObserved) {
+        if (observed) {
+            ifObserved.run();
+        }
+        release.accept(held);
+        revoked.complete(reason);
     }
 
     /** Releases the lock to the next waiter. Calling it again has no effect. */

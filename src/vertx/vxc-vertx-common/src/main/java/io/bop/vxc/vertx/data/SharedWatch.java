@@ -99,15 +99,20 @@ public class SharedWatch {
     }
 
     private CompletionStage<Void> start(WatchTarget target, Class<?> outliving) {
-        Context caller = context;
+        Context caller = Contexts.ofOwner(node, context);
         CompletableFuture<Boolean> inherited = new CompletableFuture<>();
         Consumer<Object> open = former -> inherited.complete(openFeed(target, (SharedWatch) former));
-        if (outliving != null && caller.deploymentID() != null) {
+        boolean outlives = outliving != null && caller.deploymentID() != null;
+        if (outlives) {
             cancelOnClose(node.bequeath(caller, target, outliving, this, open, this::release));
-            onUndeploy(caller, () -> outlive(caller));
         } else {
             open.accept(null);
             onUndeploy(caller, this::release);
+        }
+        if (caller.owner() != node.vertx()) {
+            onUndeploy(context, this::release); // when Vert.x closes
+        } else if (outlives) {
+            onUndeploy(caller, () -> outlive(caller));
         }
         cancelOnClose(node.runOnReload(this::release));
         return inherited.join() ? CompletableFuture.completedFuture(null) : feed.subscribe();

@@ -1,55 +1,88 @@
 package io.bop.vxc.vertx.impl;
 
 import io.vertx.core.Context;
+import io.vertx.core.Future;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * A verticle instance, with what it has opened; see {@link Owners}. Its ancestors are found when they are first needed,
  * and at the latest when its undeployment begins. If its start fails, what it has opened passes to the verticle that
- * has deployed it. Thread-safe.
+ * has deployed it. The manager never stops a verticle of another Vert.x instance. Thread-safe.
  */
 public final class Owner {
+    final Context context;
     private final Owners owners;
-    private final Context context;
     private final Deployment deployment; // null if it was undeployed before it opened anything
     // The following are guarded by this.
     private final List<String> lineage = new ArrayList<>(); // its id, then those of the known ancestors
     private final Set<Runnable> releases = new LinkedHashSet<>();
+    private final Set<Supplier<CompletionStage<?>>> undeployActions = new LinkedHashSet<>();
     private final Set<Object> canceled = new HashSet<>();
     private Deployment top; // the last one of the lineage
     private boolean settled; // the lineage is complete, or can no longer grow
     private Long singletonSession; // null: not known to be part of a singleton
     private CompletableFuture<Void> stop; // the manager's, which this undeployment is part of; or null
     private Owner heir; // after a failed start; or null
+    private boolean undeployed;
+    private volatile Future<?> blockingEnded; // the blocking code that ran at the undeployment; null: unknown
     private boolean released;
-    private Runnable hook; // Vert.x 4 may hold it weakly
+    private final List<Runnable> hooks = new ArrayList<>(); // each cancels one, which Vert.x 4 may hold weakly
 
     Owner(Owners owners, Context context) {
         this.owners = owners;
         this.context = context;
         deployment = owners.deployments.of(context);
         top = deployment;
+        settled = isForeign();
         lineage.add(context.deploymentID());
     }
 
+    private boolean isForeign() {
+        return context.owner() != owners.vertx;
+    }
+
     void attach() {
-        if (deployment == null || !deployment.beforeUndeploy(this::undeploying)) {
+        if (isForeign()) {
+            addHook(owners.vertx.getOrCreateContext(), () -> {
+                detach();
+                return CompletableFuture.completedFuture(null);
+            });
+        } else if (deployment == null || !deployment.beforeUndeploy(this::undeploying)) {
             undeploying(null);
         }
-        Runnable added = owners.deployments.onUndeploy(context, () -> {
-            undeployed();
-            return CompletableFuture.completedFuture(null);
-        });
+        addHook(context, this::undeployed);
+    }
+
+    private void addHook(Context of, Supplier<CompletionStage<?>> action) {
+        Runnable hook = owners.deployments.onUndeploy(of, action);
         synchronized (this) {
-            hook = added;
+            hooks.add(hook);
         }
+    }
+
+    /** Neither of two Vert.x instances may retain what has ended in the other. */
+    private void detach() {
+        drain(hooks).forEach(Runnable::run);
+        if (!isUndeployed()) {
+            context.remove(owners);
+        }
+    }
+
+    private synchronized <T> List<T> drain(Collection<T> actions) {
+        List<T> all = new ArrayList<>(actions);
+        actions.clear();
+        return all;
     }
 
     // ---- ancestors ----
@@ -132,17 +165,33 @@ public final class Owner {
         }
     }
 
-    private void undeployed() {
+    private CompletionStage<?> undeployed() {
         CompletableFuture<Void> awaited;
         Owner next;
+        watchBlockingCode();
         synchronized (this) {
+            undeployed = true;
             awaited = stop;
             next = releases.isEmpty() ? null : heir;
         }
-        if (awaited != null) {
+        CompletableFuture<?>[] actions = drain(undeployActions).stream()
+                .map(action -> action.get().toCompletableFuture()).toArray(CompletableFuture<?>[]::new);
+        if (isForeign()) {
+            detach();
+        } else if (awaited != null) {
             awaited.thenRun(this::release);
         } else if (next != null) {
             next.onRelease(this::release);
+        }
+        return CompletableFuture.allOf(actions);
+    }
+
+    /** Vert.x 4 does not show when it has interrupted that code, but an ordered task runs only after its end. */
+    private void watchBlockingCode() {
+        try {
+            blockingEnded = context.isEventLoopContext() ? context.executeBlocking(() -> null) : null;
+        } catch (RejectedExecutionException poolClosed) {
+            // no such code is left
         }
     }
 
@@ -150,8 +199,7 @@ public final class Owner {
         List<Runnable> due;
         synchronized (this) {
             released = true;
-            due = new ArrayList<>(releases);
-            releases.clear();
+            due = drain(releases);
         }
         due.forEach(Runnable::run);
     }
@@ -172,15 +220,39 @@ public final class Owner {
         return () -> { };
     }
 
-    private synchronized void forget(Runnable action) {
+    private synchronized void forget(Object action) {
         releases.remove(action);
+        undeployActions.remove(action);
+    }
+
+    /**
+     * Runs the action when anyone undeploys this verticle: after its {@code stop}. Vert.x interrupts the verticle's
+     * code when the stage has completed. The action does not run if that has already happened.
+     *
+     * @return cancels the action
+     */
+    public synchronized Runnable onUndeploy(Supplier<CompletionStage<?>> action) {
+        if (!undeployed) {
+            undeployActions.add(action);
+        }
+        return () -> forget(action);
+    }
+
+    private synchronized boolean isUndeployed() {
+        return undeployed;
+    }
+
+    /** Whether this verticle has stopped, and Vert.x is about to interrupt the calling code or has done so. */
+    public boolean isClosing() {
+        return isUndeployed() && (owners.deployments.isClosing(context) || Thread.currentThread().isInterrupted()
+                || Context.isOnWorkerThread() && blockingEnded != null && !blockingEnded.isComplete());
     }
 
     public synchronized boolean isReleased() {
         return released;
     }
 
-    /** Records a call that the release has failed, because the verticle may retry it although it has stopped. */
+    /** Records a call that the end of the verticle has failed, because its code may still retry it. */
     public synchronized void canceled(Object call) {
         canceled.add(call);
     }

@@ -55,13 +55,10 @@ public final class Owners {
         this.lateMs = lateMs;
     }
 
-    /** Returns {@code null} if the context is {@code null}, or has no verticle of this Vert.x instance. */
+    /** Returns {@code null} if the context is {@code null} or serves no verticle of any Vert.x instance. */
     public Owner of(Context context) {
-        if (context == null || context.deploymentID() == null || context.owner() != vertx) {
-            return null;
-        }
-        Owner owner = context.get(this);
-        if (owner != null) {
+        Owner owner = context == null ? null : context.get(this);
+        if (owner != null || context == null || context.deploymentID() == null) {
             return owner;
         }
         Owner created = new Owner(this, deployments.unwrap(context));
@@ -74,6 +71,24 @@ public final class Owners {
         }
         created.attach(); // it takes the monitor of the deployment
         return created;
+    }
+
+    /** Returns the context of the calling verticle, or {@code otherwise} if there is none. */
+    public Context ofCaller(Context otherwise) {
+        Context caller = Vertx.currentContext();
+        if (caller != null && caller.deploymentID() != null) {
+            return caller;
+        }
+        Owner served = of(caller);
+        return served != null ? served.context : otherwise;
+    }
+
+    /** The caller continues on this context, which therefore serves its verticle of another Vert.x instance. */
+    public void continuesOn(Context context) {
+        Owner owner = context.deploymentID() == null ? of(Vertx.currentContext()) : null;
+        if (owner != null) {
+            context.put(this, owner);
+        }
     }
 
     /** The context belongs to a singleton that is about to start, and whose leadership is in this session. */

@@ -35,6 +35,7 @@ public final class Candidate {
     private final Log log;
     private final String name;
     private final Context context;
+    private final Context owner;
     private final Function<Leadership, Future<String>> deploy;
     private final Consumer<HeldLock> holder;
     private final Backoff backoff = new Backoff();
@@ -57,6 +58,7 @@ public final class Candidate {
         this.name = name;
         this.deploy = deploy;
         context = node.vertx().getOrCreateContext();
+        owner = Contexts.ofOwner(node, context);
         holder = node.order.ofLeader();
     }
 
@@ -81,8 +83,8 @@ public final class Candidate {
         elections.dispatch(() -> {
             Supplier<CompletionStage<?>> release = () -> withdraw(node.config().sessionTimeoutMs());
             cancelHooks.add(node.liveReload.onReload(release));
-            if (context.deploymentID() != null) { // the close sequence covers the other contexts
-                cancelHooks.add(node.onUndeploy(context, release));
+            if (owner.deploymentID() != null) { // the close sequence covers the other contexts
+                cancelHooks.add(node.onUndeploy(owner, release));
             }
             campaign(0);
         });

@@ -31,8 +31,40 @@ public final class Contexts {
 
     /** @param read converts the stage's result; it runs on the context and may be slow */
     public static <T, R> Future<R> future(Vertx vertx, CompletionStage<T> stage, Function<T, R> read) {
-        Context context = vertx.getOrCreateContext();
+        return future(vertx.getOrCreateContext(), stage, read);
+    }
+
+    /** The same for a call on shared data, whose callbacks {@linkplain #continueOn continue} the caller. */
+    public static <T, R> Future<R> future(ClusterNode node, CompletionStage<T> stage, Function<T, R> read) {
+        Context context = node.vertx().getOrCreateContext();
+        continueOn(node, context);
+        return future(context, stage, read);
+    }
+
+    private static <T, R> Future<R> future(Context context, CompletionStage<T> stage, Function<T, R> read) {
         return Future.fromCompletionStage(Stages.unwrapped(on(context, stage).thenApply(read)), context);
+    }
+
+    /**
+     * Makes the callbacks on the context of a result part of the caller's critical sections and of its verticle.
+     *
+     * @param context may be {@code null}
+     */
+    public static void continueOn(ClusterNode node, Context context) {
+        if (context != null && context != Vertx.currentContext()) {
+            node.holders.continuesOn(context);
+            node.owners.continuesOn(context);
+        }
+    }
+
+    /**
+     * Returns the context whose verticle owns what the caller opens. That verticle may belong to another Vert.x
+     * instance.
+     *
+     * @param receiver the context of the call's result, which is returned for a caller without a verticle
+     */
+    public static Context ofOwner(ClusterNode node, Context receiver) {
+        return node.owners.ofCaller(receiver);
     }
 
     private static <T> CompletionStage<T> on(Context context, CompletionStage<T> stage) {

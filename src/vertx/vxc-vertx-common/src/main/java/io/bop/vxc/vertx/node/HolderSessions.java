@@ -4,7 +4,9 @@ import io.bop.vxc.HeldLock;
 import io.bop.vxc.vertx.impl.Owner;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
+import java.util.Arrays;
 import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.WeakHashMap;
@@ -14,7 +16,8 @@ import java.util.concurrent.TimeUnit;
 /**
  * Binds the writes of a holder to the session of its lock or leadership. A critical section, or a singleton's backlog
  * and stop method, can run after the node has rejoined, and must not overwrite the data of the next holder. A lock's
- * holder is the context on which its acquire completes, and the calling thread if that has no context.
+ * holder is the caller of its acquire, and the context on which that completes. A caller is the current context,
+ * whichever Vert.x instance owns it, or the thread if it has none.
  *
  * <p>A binding to a lost session is temporary, because other code may keep using the context. Thread-safe.
  */
@@ -26,6 +29,8 @@ final class HolderSessions {
     private final Map<Long, Integer> leaderships = new ConcurrentHashMap<>(); // their number by session
     private final Set<Long> lockSessions = ConcurrentHashMap.newKeySet(); // current, or lost recently
     private final Map<Thread, Holder> threads = Collections.synchronizedMap(new WeakHashMap<>());
+    // Of a Holder in a context. Nodes can share a context, and it can outlive this one.
+    private final Object key = new Object();
     private volatile long latest; // of a leadership
 
     /** The locks that a context or thread has acquired in one session, and believes that it holds. */
@@ -51,33 +56,83 @@ final class HolderSessions {
                 () -> leaderships.compute(session, (same, count) -> count == 1 ? null : count - 1)));
     }
 
-    /**
-     * @param thread {@code null} if the caller has a context
-     * @return a task to run when the holder releases the lock or learns of its loss
-     */
-    synchronized Runnable acquired(Context context, Thread thread, HeldLock lock) {
-        long session = node.client().lockSession();
-        Holder ofContext = with(context.get(Holder.class), session, lock);
-        context.put(Holder.class, ofContext);
-        Holder ofThread = thread == null ? ofContext : threads.compute(thread, (same, old) -> with(old, session, lock));
-        lockSessions.add(session);
-        return () -> {
-            ofContext.locks.remove(lock);
-            ofThread.locks.remove(lock);
-        };
+    /** Returns the calling context, or the calling thread if it has none. */
+    static Object caller() {
+        Context context = Vertx.currentContext();
+        return context != null ? context : Thread.currentThread();
     }
 
-    private static Holder with(Holder previous, long session, HeldLock lock) {
-        Holder holder = previous != null && previous.session == session && previous.revokedUntilNs == null
-                ? previous : new Holder(session);
-        holder.locks.add(lock);
-        return holder;
+    private Holder holderOf(Object caller) {
+        return caller instanceof Context ? ((Context) caller).get(key) : threads.get(caller);
     }
 
-    /** The manager releases a lock of this stopped verticle, whose blocking code or callbacks may still be running. */
-    void revoked(Context context) {
-        context.<Holder>get(Holder.class).revokedUntilNs =
-                System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(node.config().sessionTimeoutMs());
+    /** @param holder {@code null} to remove it */
+    private void setHolder(Object caller, Holder holder) {
+        if (caller instanceof Thread) {
+            threads.compute((Thread) caller, (same, old) -> holder);
+        } else if (holder != null) {
+            ((Context) caller).put(key, holder);
+        } else {
+            ((Context) caller).remove(key);
+        }
+    }
+
+    /** Ties the writes of a lock's holder to the current session. */
+    final class Binding {
+        private final HeldLock lock;
+        private final Map<Object, Holder> holders = new IdentityHashMap<>(); // by caller
+
+        /**
+         * @param caller the {@linkplain #caller caller} of the acquire
+         * @param context that on which it receives the lock
+         */
+        Binding(HeldLock lock, Object caller, Context context) {
+            this.lock = lock;
+            long session = node.client().lockSession();
+            synchronized (HolderSessions.this) {
+                for (Object each : Arrays.asList(caller, context)) {
+                    Holder holder = holderOf(each);
+                    if (holder == null || holder.locks.isEmpty() || holder.session != session
+                            || holder.revokedUntilNs != null) {
+                        holder = new Holder(session);
+                    }
+                    holder.locks.add(lock);
+                    setHolder(each, holder);
+                    holders.put(each, holder);
+                }
+            }
+            lockSessions.add(session);
+        }
+
+        /** The manager releases the lock of a stopped verticle, whose blocking code or callbacks may still run. */
+        void revoke() {
+            long untilNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(node.config().sessionTimeoutMs());
+            holders.values().forEach(holder -> holder.revokedUntilNs = untilNs);
+        }
+
+        /** The holder has released the lock or learned of its loss. Idempotent. */
+        void end() {
+            synchronized (HolderSessions.this) {
+                holders.forEach((caller, holder) -> {
+                    holder.locks.remove(lock);
+                    if (holder.locks.isEmpty() && holderOf(caller) == holder) {
+                        setHolder(caller, null);
+                    }
+                });
+            }
+        }
+    }
+
+    /** The caller continues on this context. Vert.x creates one for the result of a caller that is not its own. */
+    void continuesOn(Context context) {
+        Holder holder = lockSessions.isEmpty() ? null : holderOf(caller());
+        if (sessionOf(holder) != 0) {
+            synchronized (this) {
+                if (sessionOf(holderOf(context)) == 0) {
+                    setHolder(context, holder);
+                }
+            }
+        }
     }
 
     void sessionLost(long session) {
@@ -89,12 +144,9 @@ final class HolderSessions {
         if (leaderships.isEmpty() && lockSessions.isEmpty()) {
             return 0;
         }
-        Context context = Vertx.currentContext();
-        if (context == null || context.owner() != node.vertx()) {
-            return context == null ? sessionOf(threads.get(Thread.currentThread())) : 0;
-        }
-        long ofLock = sessionOf(context.get(Holder.class));
-        long ofSingleton = ofLock == REVOKED ? 0 : ofSingleton(context);
+        Object caller = caller();
+        long ofLock = sessionOf(holderOf(caller));
+        long ofSingleton = ofLock != REVOKED && caller instanceof Context ? ofSingleton((Context) caller) : 0;
         return ofSingleton != 0 ? ofSingleton : ofLock;
     }
 
@@ -115,7 +167,7 @@ final class HolderSessions {
 
     /** A verticle that is starting may be a singleton's child, so it counts as one if it began under a leadership. */
     private long ofSingleton(Context context) {
-        Owner owner = leaderships.isEmpty() ? null : node.owners.of(context);
+        Owner owner = leaderships.isEmpty() || context.owner() != node.vertx() ? null : node.owners.of(context);
         if (owner == null) {
             return 0;
         }

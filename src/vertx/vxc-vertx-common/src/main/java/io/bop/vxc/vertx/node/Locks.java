@@ -9,17 +9,23 @@ import io.bop.vxc.vertx.data.FencedLock;
 import io.bop.vxc.vertx.data.LockTimeoutException;
 import io.bop.vxc.vertx.impl.Owner;
 import io.vertx.core.Context;
-import io.vertx.core.Vertx;
 import io.vertx.core.shareddata.Lock;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /** Acquires the locks and leaderships of a node in its session, so that they end with its membership. Thread-safe. */
 final class Locks {
+    /**
+     * Milliseconds for which an undeployment waits until a grant has reached its waiter. It takes that long only if the
+     * critical section has begun and occupies the context.
+     */
+    private static final long RECEIVE_MS_MAX = 1000;
+
     private final ClusterNode node;
     private volatile long usedSession; // the latest one with an acquire
 
@@ -31,50 +37,110 @@ final class Locks {
      * Acquires a lock for the application. The verticle of the context {@linkplain io.bop.vxc.vertx.impl.Owners owns}
      * the acquire, and then the lock.
      *
-     * @param context that on which the caller receives the lock
+     * @param context that on which the caller receives the lock, and the stage completes
      */
     CompletionStage<Lock> lock(String name, long waitMs, Context context) {
-        Thread thread = Vertx.currentContext() == null ? Thread.currentThread() : null;
-        Owner owner = node.owners.of(context);
-        CompletableFuture<Lock> result = new CompletableFuture<>();
-        if (owner != null && owner.wasCanceled(name)) { // not at once, because a retry may have no pause
-            Threads.after(Sessions.RETRY_MS, () -> result.completeExceptionally(ownerStopped(name)));
-            return result;
-        }
-        CompletableFuture<Void> stopped = new CompletableFuture<>();
-        // A stopped verticle owns nothing new: its context may serve other code, through a future that it has cached.
-        Runnable disown = owner == null || owner.isReleased() ? () -> { } : owner.onRelease(() -> {
-            if (!result.isDone()) {
-                owner.canceled(name);
-            }
-            stopped.complete(null);
-        });
-        Stages.whenDone(acquire(name, waitMs, VxcLock.OnDoubt.RELEASE_IF_OBSERVED, stopped, node.order.ofHolder()),
-                (granted, failure) -> {
-                    if (failure != null || !granted.isPresent()) {
-                        disown.run();
-                        result.completeExceptionally(stopped.isDone() ? ownerStopped(name)
-                                : failure != null ? failure : new LockTimeoutException(name));
-                        return;
-                    }
-                    HeldLock held = granted.get();
-                    Runnable unbind = node.holders.acquired(context, thread, held);
-                    Stages.then(stopped, () -> {
-                        result.completeExceptionally(ownerStopped(name));
-                        node.holders.revoked(context);
-                        release(held); // not a loss, whose handler could acquire it again
-                    });
-                    result.complete(new FencedLock(node, held, context, this::release, () -> {
-                        unbind.run();
-                        disown.run();
-                    }));
-                });
-        return result;
+        return new Request(name, context).start(waitMs);
     }
 
-    private static VxcException ownerStopped(String name) {
-        return VxcException.failed(VxcError.ECANCELED,
-                "cannot acquire lock " + name + ": the cluster manager has stopped the calling verticle");
+    /** An acquire of the application, and then its lock. */
+    private final class Request {
+        private final String name;
+        private final Context context;
+        private final Object caller = HolderSessions.caller();
+        private final Context ownerContext;
+        private final Owner owner; // null: no verticle
+        private final CompletableFuture<Lock> result = new CompletableFuture<>();
+        /** Either the caller receives the outcome, or its verticle stops first. */
+        private final AtomicBoolean decided = new AtomicBoolean();
+        /** Completes when a waiter has had its turn after the outcome, or will get none. */
+        private final CompletableFuture<Void> received = new CompletableFuture<>();
+        private final CompletableFuture<Void> canceled = new CompletableFuture<>();
+        private final CompletableFuture<Void> revoked = new CompletableFuture<>();
+        private Runnable disown = () -> { };
+
+        Request(String name, Context context) {
+            this.name = name;
+            this.context = context;
+            ownerContext = Contexts.ofOwner(node, context);
+            owner = node.owners.of(ownerContext);
+            node.owners.continuesOn(context);
+        }
+
+        CompletionStage<Lock> start(long waitMs) {
+            if (owner != null && !attach()) {
+                Threads.after(Sessions.RETRY_MS, this::cancel); // not at once, because a retry may have no pause
+                return result;
+            }
+            Stages.whenDone(acquire(name, waitMs, VxcLock.OnDoubt.RELEASE_IF_OBSERVED, canceled, node.order.ofHolder()),
+                    (granted, failure) -> {
+                        if (failure == null && granted.isPresent()) {
+                            deliver(hold(granted.get()), null);
+                        } else {
+                            disown.run();
+                            deliver(null, failure != null ? failure : new LockTimeoutException(name));
+                        }
+                    });
+            return result;
+        }
+
+        /** Returns false if the verticle may not acquire the lock. */
+        private boolean attach() {
+            Stages.then(received, owner.onUndeploy(this::undeployed));
+            if (owner.wasCanceled(name) || owner.isClosing()) {
+                return false;
+            }
+            // A stopped verticle owns nothing new: its context may serve other code, through a future that it cached.
+            if (!owner.isReleased()) {
+                disown = owner.onRelease(() -> {
+                    cancel();
+                    revoked.complete(null);
+                });
+            }
+            return true;
+        }
+
+        private Lock hold(HeldLock held) {
+            HolderSessions.Binding binding = node.holders.new Binding(held, caller, context);
+            FencedLock lock = new FencedLock(node, held, context, Locks.this::release, () -> {
+                binding.end();
+                disown.run();
+            });
+            Stages.then(canceled, lock::release);
+            Stages.then(revoked, () -> {
+                binding.revoke();
+                lock.revoke("the cluster manager has stopped the verticle that held it", () -> owner.canceled(name));
+            });
+            return lock;
+        }
+
+        /** Decides on the context, because a task that is still queued there may find its waiter interrupted. */
+        private void deliver(Lock lock, Throwable failure) {
+            Contexts.run(context, () -> {
+                if (decided.compareAndSet(false, true)) {
+                    Stages.complete(result, lock, failure);
+                    Contexts.run(ownerContext, () -> received.complete(null)); // Vert.x resumes a waiter first
+                }
+            });
+        }
+
+        /** Vert.x interrupts the verticle's code after this stage, so nobody may be left to release a later grant. */
+        private CompletionStage<Void> undeployed() {
+            cancel();
+            Stages.into(received, Threads.delay(RECEIVE_MS_MAX));
+            return received;
+        }
+
+        private void cancel() {
+            if (decided.compareAndSet(false, true)) {
+                owner.canceled(name);
+                canceled.complete(null);
+                received.complete(null);
+                Contexts.run(context, () -> result.completeExceptionally(VxcException.failed(VxcError.ECANCELED,
+                        "cannot acquire lock " + name + ": the application or the cluster manager has stopped the"
+                                + " calling verticle")));
+            }
+        }
     }
 
     /**

@@ -22,16 +22,17 @@ import io.vertx.core.AbstractVerticle;
 import io.vertx.core.Context;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
-import io.vertx.core.ThreadingModel;
 import io.vertx.core.eventbus.DeliveryOptions;
 import io.vertx.core.shareddata.AsyncMap;
 import io.vertx.core.shareddata.SharedData;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
@@ -93,23 +94,27 @@ public abstract class Backlogs extends Scenario {
     @TestFactory
     List<DynamicTest> coordinationPassesABacklog() {
         Node other = join(config(server.endpoint()).put("onlyGivenEndpoints", true));
-        other.consume("remote");
-        Context caller = verticle();
-        FencedLock lock = of(call(on(caller), () -> node.locking("released", Wait.NEVER_MS)));
+        List<DynamicTest> tests = new ArrayList<>();
+        for (Caller.Kind kind : Caller.Kind.all()) {
+            Caller caller = closing(new Caller(kind, node));
+            FencedLock lock = caller.await(() -> node.locking(kind.name(), Wait.NEVER_MS));
+            other.consume(kind.name());
+            tests.add(passing("the calls of " + kind, name -> {
+                // They share one wait for the send window.
+                List<Future<?>> calls = caller.call(() -> {
+                    lock.release();
+                    return Arrays.asList(node.asking(kind.name()), node.locking(name, Wait.NEVER_MS),
+                            node.consuming(name));
+                });
+                calls.forEach(Scenario::of);
+                acquire(kind.name());
+                assertEquals(other.id(), calls.get(0).result());
+                assertEquals(node.id(), other.ask(name));
+            }));
+        }
+        tests.add(passing("the handover of a singleton", name -> handOver(name, other)));
         submitBacklog(BACKLOG_CALLS);
-        return Arrays.asList(
-                passing("a release", name -> {
-                    run(on(caller), lock::release);
-                    acquire("released");
-                }),
-                passing("an acquire", name -> of(call(on(caller), () -> node.locking(name, Wait.NEVER_MS)))),
-                passing("a registration", name -> {
-                    of(call(on(caller), () -> node.consuming(name)));
-                    assertEquals(node.id(), other.ask(name));
-                }),
-                passing("a send to a new address",
-                        name -> assertEquals(other.id(), of(call(on(caller), () -> node.asking("remote"))))),
-                passing("the handover of a singleton", name -> handOver(name, other)));
+        return tests;
     }
 
     /** From the other node to the busy one, and back. */
@@ -187,25 +192,24 @@ public abstract class Backlogs extends Scenario {
     @TestFactory
     List<DynamicTest> aReleaseFollowsTheWritesOfItsHolder() {
         Context holder = verticle();
-        Context worker = verticle(ThreadingModel.WORKER);
         Executor other = on(verticle());
-        Executor blocking = task -> holder.executeBlocking(() -> {
-            task.run();
-            return null;
-        });
-        Executor callback = task -> node.vertx.sharedData().getCounter("any").onComplete(counter -> task.run());
+        Executor blocking = task -> holder.executeBlocking(Executors.callable(task));
         Executor newThread = task -> new Thread(task).start();
-        List<DynamicTest> tests = Arrays.asList(
-                following("an event loop", on(holder), on(holder), on(holder)),
-                following("a worker verticle", on(worker), on(worker), on(worker)),
-                following("blocking code", on(holder), blocking, on(holder)),
+        List<DynamicTest> tests = new ArrayList<>();
+        for (Caller.Kind kind : Caller.Kind.all()) {
+            Caller caller = closing(new Caller(kind, node));
+            Executor callback = task -> caller.execute(
+                    () -> node.vertx.sharedData().getCounter("any").onComplete(counter -> task.run()));
+            tests.add(following(kind + " alone", caller, caller, caller));
+            tests.add(following("a callback of " + kind, caller, callback, caller));
+            tests.add(following("another context releases for " + kind, caller, caller, other));
+            tests.add(following(kind + " releases for another context", on(holder), caller, caller));
+        }
+        Collections.addAll(tests,
+                following("blocking code of the holder", on(holder), blocking, on(holder)),
                 following("duplicated contexts", duplicate(holder), duplicate(holder), duplicate(holder)),
-                following("a plain thread", PLAIN_THREAD, PLAIN_THREAD, PLAIN_THREAD),
                 following("several plain threads", newThread, newThread, newThread),
-                following("a callback of a plain thread", PLAIN_THREAD, callback, PLAIN_THREAD),
-                following("a release by another context", on(holder), on(holder), other),
                 following("a release by a plain thread", on(holder), on(holder), PLAIN_THREAD),
-                following("the context that releases", on(holder), other, other),
                 passing("a fenced view in another context", name -> {
                     FencedLock lock = of(call(on(holder), () -> node.locking(name, Wait.NEVER_MS)));
                     write(other, lock.sharedData(), name);
@@ -328,14 +332,9 @@ public abstract class Backlogs extends Scenario {
     }
 
     private Context verticle() {
-        return verticle(ThreadingModel.EVENT_LOOP);
-    }
-
-    private Context verticle(ThreadingModel model) {
         CompletableFuture<Context> context = new CompletableFuture<>();
         Runnable start = () -> context.complete(node.vertx.getOrCreateContext());
-        of(node.vertx.deployVerticle(() -> verticle(start, () -> { }),
-                new DeploymentOptions().setThreadingModel(model)));
+        of(node.vertx.deployVerticle(() -> verticle(start, () -> { }), new DeploymentOptions()));
         return Wait.of(context);
     }
 

@@ -11,17 +11,11 @@ import io.bop.vxc.testing.Proxy;
 import io.bop.vxc.testing.Vxcd;
 import io.bop.vxc.testing.Wait;
 import io.bop.vxc.vertx.data.FencedLock;
-import io.bop.vxc.vertx.data.LockTimeoutException;
 import io.bop.vxc.vertx.node.Candidate;
 import io.bop.vxc.vertx.node.ConnectionState;
-import io.vertx.core.AbstractVerticle;
-import io.vertx.core.Context;
-import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.json.JsonObject;
-import io.vertx.core.shareddata.Counter;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -53,18 +47,6 @@ public abstract class OneSession extends Scenario {
 
     private Node joinHa(JsonObject config) {
         return closing(of(Node.joining(config, new VertxOptions().setHAEnabled(true))));
-    }
-
-    /** Returns a future whose continuations run in a new verticle. */
-    private static Future<?> inVerticle(Node node) {
-        CompletableFuture<Context> started = new CompletableFuture<>();
-        of(node.vertx.deployVerticle(() -> new AbstractVerticle() {
-            @Override
-            public void start() {
-                started.complete(context);
-            }
-        }, new DeploymentOptions()));
-        return Future.fromCompletionStage(started, started.join());
     }
 
     /** Returns 0 for a free lock. */
@@ -101,67 +83,6 @@ public abstract class OneSession extends Scenario {
         job.awaitStart(1);
         of(node.adding("barrier"));
         assertEquals(next.fencingToken(), token("lock"));
-    }
-
-    @Test
-    void aHolderThatDoesNotKnowOfItsLossCannotWriteInTheNextSession() {
-        Node node = join(far());
-        Future<?> verticle = inVerticle(node);
-        FencedLock lock = of(verticle.compose(on -> node.locking("lock", 0)));
-
-        expire(node);
-        Wait.until("it has rejoined", () -> node.manager.connectionState() == ConnectionState.REJOINED);
-
-        failure(verticle.compose(on -> node.adding("count")), 0, "ESESSION");
-        assertEquals(1, (long) of(inVerticle(node).compose(on -> node.adding("count"))));
-        lock.release();
-        assertEquals(2, (long) of(verticle.compose(on -> node.adding("count"))));
-    }
-
-    @Test
-    void aFormerHolderOutsideAVerticleCannotWriteInTheNextSession() {
-        Node node = join(far());
-        Promise<Void> external = Promise.promise();
-        Future<Long> section = node.locking("section", 0).compose(lock -> Future // withLock, which 4.5 lacks
-                .fromCompletionStage(external.future().toCompletionStage(), node.vertx.getOrCreateContext())
-                .compose(done -> node.adding("count")).andThen(done -> lock.release()));
-        Counter counter = of(node.vertx.sharedData().getCounter("count"));
-        FencedLock ofThread = of(node.locking("thread", 0));
-
-        expire(node);
-        Wait.until("it has rejoined", () -> node.manager.connectionState() == ConnectionState.REJOINED);
-
-        failure(counter.incrementAndGet(), 0, "ESESSION");
-        assertEquals(1, (long) of(Wait.of(CompletableFuture.supplyAsync(counter::incrementAndGet))));
-        ofThread.release();
-        external.complete();
-        failure(section, 0, "ESESSION");
-        assertEquals(2, of(counter.incrementAndGet()));
-    }
-
-    @Test
-    void withLockPassesAViewThatEndsWithTheLock() {
-        Node node = join(far());
-        Counter fenced = of(node.manager.withLock("lock", data -> data.getCounter("count")
-                .compose(counter -> counter.incrementAndGet().map(counter))));
-        failure(fenced.incrementAndGet(), 0, "ENOTHELD");
-        failure(node.manager.withLock("lock", Wait.HANG_MS, data -> {
-            throw new IllegalStateException("broken");
-        }), 0, "broken");
-        failure(node.manager.withLock("lock", data -> null), 0, "returned null");
-        of(near.locking("lock", Wait.HANG_MS));
-        assertTrue(failure(node.manager.withLock("lock", 0, data -> node.adding("count")), 0)
-                instanceof LockTimeoutException);
-        assertEquals(2, of(near.adding("count")));
-    }
-
-    @Test
-    void aHolderThatNeverReleasesCanEventuallyWriteAgain() {
-        Node node = join(far().put("sessionTimeoutMs", SHORT_LEASE_MS));
-        Future<?> verticle = inVerticle(node);
-        of(verticle.compose(on -> node.locking("lock", 0)));
-        expire(node);
-        Wait.until("it can write", () -> of(verticle.compose(on -> node.adding("count")).map(true).otherwise(false)));
     }
 
     @Test

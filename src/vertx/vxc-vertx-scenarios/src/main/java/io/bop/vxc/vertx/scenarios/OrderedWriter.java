@@ -2,9 +2,8 @@ package io.bop.vxc.vertx.scenarios;
 
 import io.bop.vxc.VxcException;
 import io.bop.vxc.testing.Wait;
-import io.vertx.core.AbstractVerticle;
-import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
+import io.vertx.core.Vertx;
 import io.vertx.core.shareddata.AsyncMap;
 import java.util.ArrayDeque;
 import java.util.Arrays;
@@ -16,15 +15,14 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Pipelines calls on its own keys of a map from one context, and checks their results against a model that applies them
+ * Pipelines calls on its own keys of a map from one caller, and checks their results against a model that applies them
  * in submission order. A failed write has no effect, and one with an unknown outcome may have one, so the model has a
  * set of possible values for each key. The package's methods are for other threads.
  */
-final class OrderedWriter extends AbstractVerticle {
+final class OrderedWriter {
     static final String MAP = "ordered";
 
     private static final long ABSENT = 0; // any other value is identified by the number of the call that wrote it
@@ -56,34 +54,36 @@ final class OrderedWriter extends AbstractVerticle {
         }
     }
 
+    private final Vertx vertx;
+    private final Caller caller;
     private final String prefix;
     private final Random random;
     private final Deque<Call> pending = new ArrayDeque<>();
     private final Map<String, Set<Long>> model = new HashMap<>();
     private final Map<String, Integer> failures = new TreeMap<>();
-    private AsyncMap<String, String> map;
+    private final AsyncMap<String, String> map;
     private long submitted;
     private long lastSuccess;
-    private long timer = -1;
+    private volatile long timer = -1;
     private String violation; // the first one
 
-    private OrderedWriter(String prefix, long seed) {
+    OrderedWriter(Node node, Caller caller, String prefix, long seed) {
+        this.caller = caller;
         this.prefix = prefix;
+        vertx = node.vertx;
+        map = Node.of(vertx.sharedData().getClusterWideMap(MAP));
         random = new Random(seed);
     }
 
     static OrderedWriter deploy(Node node, String prefix, long seed) {
-        OrderedWriter writer = new OrderedWriter(prefix, seed);
-        Node.of(node.vertx.deployVerticle(() -> writer, new DeploymentOptions()));
-        writer.map = Node.of(node.vertx.sharedData().getClusterWideMap(MAP));
-        return writer;
+        return new OrderedWriter(node, new Caller(Caller.Kind.EVENT_LOOP, node), prefix, seed);
     }
 
     // ---- calls ----
 
     /** Submits the operations for each key, without waiting for any. */
     void pipeline(int keys, int valueSize, Operation... operations) {
-        onContext(() -> {
+        caller.call(() -> {
             for (int key = 0; key < keys; key++) {
                 for (Operation operation : operations) {
                     submit(operation, key, valueSize);
@@ -95,7 +95,10 @@ final class OrderedWriter extends AbstractVerticle {
 
     /** Starts a steady stream of random calls, with occasional bursts. */
     void startStream() {
-        onContext(() -> timer = vertx.setPeriodic(TICK_MS, id -> {
+        timer = vertx.setPeriodic(TICK_MS, id -> caller.execute(() -> {
+            if (timer != id) {
+                return; // it was queued when the stream stopped
+            }
             int count = random.nextInt(TICKS_PER_BURST) == 0 ? BURST_CALLS : 1;
             for (int i = 0; i < count && pending.size() < PENDING_MAX; i++) {
                 int sizeMax = random.nextInt(CALLS_PER_LARGE_VALUE) == 0 ? LARGE_SIZE_MAX : USUAL_SIZE_MAX;
@@ -124,11 +127,11 @@ final class OrderedWriter extends AbstractVerticle {
                 call.result = map.get(call.key);
         }
         pending.add(call);
-        call.result.onComplete(outcome -> {
+        call.result.onComplete(outcome -> caller.execute(() -> {
             while (!pending.isEmpty() && pending.peek().result.isComplete()) {
                 apply(pending.remove());
             }
-        });
+        }));
     }
 
     private static String value(long number, int size) {
@@ -197,7 +200,7 @@ final class OrderedWriter extends AbstractVerticle {
 
     /** Waits until a write succeeds that is submitted after this many more calls. */
     void awaitProgress(int calls) {
-        long target = onContext(() -> submitted) + calls;
+        long target = caller.call(() -> submitted) + calls;
         Wait.until("writer " + prefix + " makes progress", () -> checked(() -> lastSuccess > target));
     }
 
@@ -207,7 +210,8 @@ final class OrderedWriter extends AbstractVerticle {
 
     /** Stops the stream, waits for all calls, and compares the map with the model. */
     void verify() {
-        onContext(() -> vertx.cancelTimer(timer));
+        vertx.cancelTimer(timer);
+        timer = -1;
         awaitCalls();
         // Once a later write has succeeded, one with an unknown outcome can no longer take effect.
         Wait.until("a last write succeeds", () -> Node.of(map.remove("none").map(true).otherwise(false)));
@@ -216,7 +220,7 @@ final class OrderedWriter extends AbstractVerticle {
             stored.putAll(entries);
             return true;
         }).otherwise(false)));
-        onContext(() -> {
+        caller.call(() -> {
             model.forEach((key, possible) -> expect(possible, numberOf(stored.get(key)), "the last read of " + key));
             return null;
         });
@@ -225,23 +229,19 @@ final class OrderedWriter extends AbstractVerticle {
 
     /** The number of failed calls by their error, or by "unknown". */
     Map<String, Integer> failures() {
-        return onContext(() -> new TreeMap<>(failures));
+        return caller.call(() -> new TreeMap<>(failures));
     }
 
     String summary() {
-        return onContext(() -> submitted + " calls, failures: " + failures);
+        return caller.call(() -> submitted + " calls, failures: " + failures);
     }
 
     private <T> T checked(Supplier<T> query) {
-        return onContext(() -> {
+        return caller.call(() -> {
             if (violation != null) {
                 throw new AssertionError(violation);
             }
             return query.get();
         });
-    }
-
-    private <T> T onContext(Supplier<T> task) {
-        return Wait.of(CompletableFuture.supplyAsync(task, each -> context.runOnContext(none -> each.run())));
     }
 }

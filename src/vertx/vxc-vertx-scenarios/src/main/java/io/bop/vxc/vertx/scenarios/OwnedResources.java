@@ -39,11 +39,18 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** What the manager releases when it stops an HA verticle or a singleton, and what it leaves to the application. */
+@ParameterizedClass
+@MethodSource("io.bop.vxc.vertx.scenarios.Caller$Kind#selectedOfNode")
 public abstract class OwnedResources extends Scenario {
     private final List<String> changes = new CopyOnWriteArrayList<>();
     private final List<SharedWatch> watches = new CopyOnWriteArrayList<>();
+    @Parameter
+    private Caller.Kind kind;
     private Vxcd server;
     private VxcClient operator;
     private Node node;
@@ -51,7 +58,7 @@ public abstract class OwnedResources extends Scenario {
 
     @BeforeEach
     void begin() {
-        Scripted.reset();
+        Scripted.reset(kind);
         server = alone();
         operator = client(server.endpoint());
         start();

@@ -23,14 +23,22 @@ public final class Scripted extends AbstractVerticle {
     static final Map<String, Function<Scripted, Future<?>>> STOPS = new ConcurrentHashMap<>();
     static final List<Scripted> RUNNING = new CopyOnWriteArrayList<>();
 
+    /** Of the scripts. */
+    private static volatile Caller.Kind kind = Caller.Kind.EVENT_LOOP;
+
     static void reset() {
+        reset(Caller.Kind.EVENT_LOOP);
+    }
+
+    static void reset(Caller.Kind caller) {
+        kind = caller;
         STARTS.clear();
         STOPS.clear();
         RUNNING.clear();
     }
 
     static DeploymentOptions options(String script) {
-        return new DeploymentOptions().setConfig(new JsonObject().put("script", script));
+        return kind.options().setConfig(new JsonObject().put("script", script));
     }
 
     static Future<String> deploy(Vertx vertx, DeploymentOptions options) {
@@ -78,6 +86,8 @@ public final class Scripted extends AbstractVerticle {
     }
 
     private Future<Void> run(Map<String, Function<Scripted, Future<?>>> scripts) {
-        return scripts.getOrDefault(script, none -> Future.succeededFuture()).apply(this).mapEmpty();
+        Function<Scripted, Future<?>> body = scripts.getOrDefault(script, none -> Future.succeededFuture());
+        return kind.executesBlocking ? context.executeBlocking(() -> body.apply(this)).compose(Future::mapEmpty)
+                : body.apply(this).mapEmpty();
     }
 }

@@ -18,12 +18,19 @@ import io.bop.vxc.testing.Wait;
 import io.vertx.core.json.JsonObject;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.MethodSource;
 
-/** The calls of one context take effect in submission order, or fail. */
+/** The calls of one caller take effect in submission order, or fail. */
+@ParameterizedClass
+@MethodSource("io.bop.vxc.vertx.scenarios.Caller$Kind#selected")
 public abstract class WriteOrder extends NearCacheScenario {
     private static final int KEYS = 300;
     private static final int VALUE_SIZE = 10_000; // the old values of all keys exceed the response cache
 
+    @Parameter
+    private Caller.Kind kind;
     private Vxcd server;
     private Proxy proxy;
     private JsonObject config;
@@ -112,8 +119,8 @@ public abstract class WriteOrder extends NearCacheScenario {
         writer.verify();
     }
 
-    private static OrderedWriter filled(Node node) {
-        OrderedWriter writer = OrderedWriter.deploy(node, "key", Settings.seed());
+    private OrderedWriter filled(Node node) {
+        OrderedWriter writer = new OrderedWriter(node, closing(new Caller(kind, node)), "key", Settings.seed());
         writer.pipeline(KEYS, VALUE_SIZE, PUT);
         writer.awaitCalls();
         return writer;
