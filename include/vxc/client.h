@@ -143,6 +143,7 @@ enum vxc_operation {
     VXC_CALL_MAP_DESTROY = 141,       /* name → found: existed */
     VXC_CALL_MAP_LIST = 142,          /* cursor limit_rows → rows of (name, …), next */
     VXC_CALL_MAP_CREATE = 143,        /* name → found: created */
+    VXC_CALL_MAP_TOUCH = 144,         /* name key ttl_ms → found: the entry exists */
     VXC_CALL_SET_ADD = 150,           /* name value → found: added */
     VXC_CALL_SET_REMOVE = 151,        /* name value → found: removed */
     VXC_CALL_SET_CONTAINS = 152,      /* name value → found */
@@ -644,6 +645,10 @@ int vxc_map_put_if_absent(struct vxc_client *client, const char *map, struct vxc
 /* Replaces the value if it is `expected`. */
 int vxc_map_replace(struct vxc_client *client, const char *map, struct vxc_bytes key,
                     struct vxc_bytes expected, struct vxc_bytes value, bool *replaced);
+/* Lets an existing entry expire after ttl_ms (0 = never), without changing its value or notifying
+ * watchers. Fails with VXC_EUNSUPPORTED or VXC_EKIND before the cluster has state format 8. */
+int vxc_map_touch(struct vxc_client *client, const char *map, struct vxc_bytes key, uint64_t ttl_ms,
+                  bool *found);
 /* Fills reply->found and reply->value. A missing entry is not an error. Always pass the reply to
  * vxc_reply_free(). */
 int vxc_map_get(struct vxc_client *client, const char *map, struct vxc_bytes key,

@@ -62,15 +62,17 @@ enum vxc_op_effect {
     VXC_EFFECT_MAYBE_REPLACE = 1 << 10,
     VXC_EFFECT_REMOVE = 1 << 11,
     VXC_EFFECT_MAYBE_REMOVE = 1 << 12,
-    VXC_EFFECT_REMOVE_KEY = 1 << 13, /* removes all items with one key */
-    VXC_EFFECT_OTHER = 1 << 14,      /* a write whose growth only its module can compute */
+    VXC_EFFECT_TOUCH = 1 << 13,      /* changes only the expiry time of an existing item */
+    VXC_EFFECT_REMOVE_KEY = 1 << 14, /* removes all items with one key */
+    VXC_EFFECT_OTHER = 1 << 15,      /* a write whose growth only its module can compute */
 
     VXC_EFFECTS_READ = VXC_EFFECT_GET | VXC_EFFECT_SIZE | VXC_EFFECT_SCAN,
     VXC_EFFECTS_OBJECT = VXC_EFFECT_CREATE | VXC_EFFECT_CLEAR | VXC_EFFECT_DESTROY,
     VXC_EFFECTS_PUT = VXC_EFFECT_PUT | VXC_EFFECT_PUT_IF_ABSENT | VXC_EFFECT_MAYBE_PUT,
     VXC_EFFECTS_REPLACE = VXC_EFFECT_REPLACE | VXC_EFFECT_MAYBE_REPLACE,
     VXC_EFFECTS_STORE = VXC_EFFECTS_PUT | VXC_EFFECTS_REPLACE,
-    VXC_EFFECTS_ITEM = VXC_EFFECTS_STORE | VXC_EFFECT_REMOVE | VXC_EFFECT_MAYBE_REMOVE,
+    VXC_EFFECTS_ITEM =
+        VXC_EFFECTS_STORE | VXC_EFFECT_REMOVE | VXC_EFFECT_MAYBE_REMOVE | VXC_EFFECT_TOUCH,
     VXC_EFFECTS_DELETE = VXC_EFFECT_CLEAR | VXC_EFFECT_DESTROY | VXC_EFFECT_REMOVE |
                          VXC_EFFECT_MAYBE_REMOVE | VXC_EFFECT_REMOVE_KEY,
 };
@@ -157,7 +159,14 @@ static inline bool vxc_op_is_query(uint16_t op)
     return vxc_op_has_effect(op, VXC_EFFECTS_READ);
 }
 
-/* Whether the operation stores a map entry. The command's field `a` is then the TTL. */
+/* Whether the command's field `a` is the TTL of a map entry. */
+static inline bool vxc_op_has_ttl(uint16_t op)
+{
+    return vxc_op_info(op)->object == VXC_OBJECT_MAP &&
+           vxc_op_has_effect(op, VXC_EFFECTS_STORE | VXC_EFFECT_TOUCH);
+}
+
+/* Whether the operation stores the command's value as a map entry. */
 static inline bool vxc_op_stores_map_entry(uint16_t op)
 {
     return vxc_op_info(op)->object == VXC_OBJECT_MAP && vxc_op_has_effect(op, VXC_EFFECTS_STORE);

@@ -97,6 +97,16 @@ int vxc_map_replace(struct vxc_client *client, const char *map, struct vxc_bytes
     return call_for_result(client, &replace, replaced, NULL);
 }
 
+int vxc_map_touch(struct vxc_client *client, const char *map, struct vxc_bytes key, uint64_t ttl_ms,
+                  bool *found)
+{
+    struct vxc_request touch = request_for(VXC_CALL_MAP_TOUCH, map);
+
+    touch.key = key;
+    touch.ttl_ms = ttl_ms;
+    return call_for_result(client, &touch, found, NULL);
+}
+
 int vxc_map_get(struct vxc_client *client, const char *map, struct vxc_bytes key,
                 struct vxc_reply *reply)
 {

@@ -154,6 +154,7 @@ static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
     }
     rv = vxc_audit_request(r, m);
     rv = rv != 0 ? rv : vxc_route_to_command(m, &g->scratch, &command, &text);
+    rv = rv != 0 ? rv : vxc_route_check_format(&command, vxc_fsm_format(g->options.fsm), &text);
     if (rv == 0 && m->kind == VXC_KIND_TRANSACTION) {
         struct vxc_buffer kinds = {0};
         rv = vxc_route_transaction_kinds(m, &kinds);

@@ -702,6 +702,10 @@ uint64_t vxc_backlog_turn(struct vxc_gateway *gateway);
 [[nodiscard]] int vxc_route_to_command(const struct vxc_message *message,
                                        struct vxc_buffer *scratch, struct vxc_command *command,
                                        const char **text);
+/* Returns VXC_EUNSUPPORTED if a state in `format` lacks the command's operation. Such a command
+ * must not reach the log, because a member of an older release exits on it. */
+[[nodiscard]] int vxc_route_check_format(const struct vxc_command *command, unsigned format,
+                                         const char **text);
 /* True if `command`, made from this request, can create a map, set or multimap implicitly. */
 bool vxc_route_may_create_object(const struct vxc_message *message,
                                  const struct vxc_command *command);

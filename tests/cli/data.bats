@@ -26,6 +26,20 @@ load helper
     exits 1 vxc map remove m k
 }
 
+@test "map: touch changes only the TTL" {
+    exits 1 vxc map touch touched k --ttl 1h
+    vxc map put touched k v
+    exits 0 vxc map touch touched k --ttl 1h
+    exits 0 vxc map export touched
+    [[ $output = '{"key":"k","value":"v","ttl_ms":'* ]]
+    exits 2 vxc map touch touched k
+    says '--ttl is required'
+    exits 2 vxc map touch touched k --ttl soon
+    exits 0 vxc map touch touched k --ttl none
+    exits 0 vxc map export touched
+    prints '{"key":"k","value":"v"}'
+}
+
 @test "map: conditional writes, exit 4 when they do not hold" {
     exits 0 vxc map put-if-absent cond k 1
     exits 4 vxc map put-if-absent cond k 2

@@ -198,6 +198,7 @@ static const struct vector all_vectors[] = {
     SEQUENCED("map_remove_if", MAP_REMOVE_IF, map_remove_if, 8, 7, .map = S("m"), .key = S("k"), .expected = S("v")),
     SEQUENCED("map_replace", MAP_REPLACE, map_replace, 9, 8, .map = S("m"), .key = S("k"), .value = S("w"), .ttl_ms = 60000),
     SEQUENCED("map_replace_if", MAP_REPLACE_IF, map_replace_if, 10, 9, .map = S("m"), .key = S("k"), .expected = S("v"), .value = S("w")),
+    SEQUENCED("map_touch", MAP_TOUCH, map_touch, 11, 10, .map = S("m"), .key = S("k"), .ttl_ms = 60000),
     REQUEST("map_size", MAP_SIZE, map_size, .map = S("m")),
     REQUEST("map_clear", MAP_CLEAR, map_clear, .map = S("m")),
     REQUEST("map_scan", MAP_SCAN, map_scan, .map = S("m"), .what = 3, .cursor = NONE, .limit_rows = 100, .limit_bytes = 65536),

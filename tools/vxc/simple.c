@@ -53,19 +53,35 @@
     }
 }
 
+[[nodiscard]] static int fill_ttl(struct vxc_cli *cli, struct vxc_request *request)
+{
+    const bool has_ttl = vxc_cli_has(cli, VXC_OPTION_TTL);
+
+    if (vxc_cli_has(cli, VXC_OPTION_KEEP_TTL)) {
+        request->ttl_ms = VXC_TTL_KEEP;
+        return has_ttl ? vxc_cli_fail(cli, VXC_EXIT_USAGE,
+                                      "--ttl conflicts with --keep-ttl: omit one of them")
+                       : 0;
+    }
+    if (request->operation == VXC_CALL_MAP_TOUCH) {
+        if (!has_ttl) {
+            return vxc_cli_fail(cli, VXC_EXIT_USAGE,
+                                "--ttl is required: give the new TTL, or none to remove it");
+        }
+        if (strcmp(cli->value[VXC_OPTION_TTL], "none") == 0) {
+            return 0;
+        }
+    }
+    return vxc_cli_parse_duration(cli, VXC_OPTION_TTL, 0, &request->ttl_ms);
+}
+
 [[nodiscard]] static int fill_request(struct vxc_cli *cli, struct vxc_request *request)
 {
     const char *fields = cli->command->fields == NULL ? "" : cli->command->fields;
     bool value_given = strchr(fields, 'v') == NULL;
     bool value64_applies = false;
-    uint64_t ttl_ms;
-    int rv = vxc_cli_parse_duration(cli, VXC_OPTION_TTL, 0, &ttl_ms);
+    int rv = fill_ttl(cli, request);
 
-    if (rv == 0 && vxc_cli_has(cli, VXC_OPTION_KEEP_TTL) && vxc_cli_has(cli, VXC_OPTION_TTL)) {
-        return vxc_cli_fail(cli, VXC_EXIT_USAGE,
-                            "--ttl conflicts with --keep-ttl: omit one of them");
-    }
-    request->ttl_ms = vxc_cli_has(cli, VXC_OPTION_KEEP_TTL) ? VXC_TTL_KEEP : ttl_ms;
     for (int i = 0; rv == 0 && i < cli->argc; i++) {
         rv = fill_field(cli, fields[i], cli->argv[i], request);
         value_given = value_given || fields[i] == 'v';

@@ -282,6 +282,7 @@ enum vxc_admission vxc_replica_admit(struct vxc_replica *replica, const struct v
     enum vxc_admission decision;
 
     request.state_bytes -= command->fence.lock.size;
+    request.state_bytes += vxc_fsm_rewritten_bytes(replica->options.fsm, command);
     if (command->op != VXC_OP_TRANSACTION) {
         request.state_bytes -= command->expect.size; /* the expected value is only compared */
     }

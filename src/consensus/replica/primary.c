@@ -105,8 +105,7 @@ int vxc_replica_propose(struct vxc_replica *replica, const struct vxc_command *c
     struct vxc_engine_next_entry next;
     enum vxc_write_class write_class;
     enum vxc_admission decision;
-    const int rv =
-        replica->stopping ? VXC_ENOTPRIMARY : vxc_engine_next_entry(replica->engine, &next);
+    int rv = replica->stopping ? VXC_ENOTPRIMARY : vxc_engine_next_entry(replica->engine, &next);
 
     if (proposal != NULL) {
         proposal->refusal = NULL;
@@ -131,7 +130,12 @@ int vxc_replica_propose(struct vxc_replica *replica, const struct vxc_command *c
     }
     replica->open_grows = write_class != VXC_WRITE_REMOVAL ||
                           (replica->open_grows && replica->proposals.open_count > 0);
-    return vxc_proposals_add(&replica->proposals, command, proposal);
+    rv = vxc_proposals_add(&replica->proposals, command, proposal);
+    if (rv == 0 && !VXC_PLANTED(touch_is_not_charged)) {
+        vxc_proposals_charge(&replica->proposals,
+                             vxc_fsm_rewritten_bytes(replica->options.fsm, command));
+    }
+    return rv;
 }
 
 /* While this is true, the open entry keeps collecting commands. */

@@ -64,7 +64,8 @@ static uint64_t operation_count(const struct vxc_command *command)
 
 static uint64_t open_entry_bytes(const struct vxc_proposals *proposals)
 {
-    return proposals->open.size + (uint64_t)proposals->open_count * VXC_PROPOSAL_OVERHEAD;
+    return proposals->open.size + proposals->open_charged +
+           (uint64_t)proposals->open_count * VXC_PROPOSAL_OVERHEAD;
 }
 
 uint64_t vxc_proposals_bytes(const struct vxc_proposals *proposals)
@@ -78,7 +79,8 @@ bool vxc_proposals_would_overflow(const struct vxc_proposals *proposals,
 {
     return proposals->open_count > 0 &&
            (proposals->open_ops + operation_count(command) > VXC_ENTRY_OPS_TARGET ||
-            proposals->open.size + command_size_max(command) > VXC_ENTRY_SIZE_TARGET);
+            proposals->open.size + proposals->open_charged + command_size_max(command) >
+                VXC_ENTRY_SIZE_TARGET);
 }
 
 int vxc_proposals_add(struct vxc_proposals *proposals, const struct vxc_command *command,
@@ -128,6 +130,7 @@ static void begin_open_entry(struct vxc_proposals *proposals)
         "the next Raft log entry"); /* allocates only the 14-byte entry header */
     proposals->open_count = 0;
     proposals->open_ops = 0;
+    proposals->open_charged = 0;
 }
 
 void vxc_proposals_on_submitted(struct vxc_proposals *proposals, uint64_t index, uint64_t term)

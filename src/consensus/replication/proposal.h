@@ -42,6 +42,7 @@ struct vxc_proposals {
     struct vxc_buffer open; /* the open entry */
     uint32_t open_count;    /* commands in the open entry */
     uint64_t open_ops;      /* open_count plus the operations inside transactions */
+    uint64_t open_charged;  /* bytes from vxc_proposals_charge() */
 
     /* ring of VXC_PROPOSALS_MAX, one slot per command; NULL = no waiter */
     struct vxc_proposal **waiting;
@@ -68,6 +69,13 @@ bool vxc_proposals_would_overflow(const struct vxc_proposals *proposals,
 [[nodiscard]] int vxc_proposals_add(struct vxc_proposals *proposals,
                                     const struct vxc_command *command,
                                     struct vxc_proposal *proposal);
+
+/* Counts the command just added as `bytes` larger in the limits above, so that small commands
+ * cannot make one entry write an unbounded amount of state. */
+static inline void vxc_proposals_charge(struct vxc_proposals *proposals, uint64_t bytes)
+{
+    proposals->open_charged += bytes;
+}
 
 bool vxc_proposals_can_submit(const struct vxc_proposals *proposals);
 

@@ -7,11 +7,15 @@
  *   MAP_REMOVE_IF      name key expect          removed
  *   MAP_REPLACE        name key value a         replaced
  *   MAP_REPLACE_IF     name key expect value a  replaced
+ *   MAP_TOUCH          name key a               the entry exists
  *   MAP_CREATE, MAP_CLEAR, MAP_DESTROY   name   see object.h
  *
  * With WANT_OLD, the previous value is returned whenever found is true. A TTL of 0 means no expiry
  * and cancels an earlier TTL; VXC_COMMAND_KEEP_TTL keeps it. A TTL counts from the stamp of the
  * write's log entry, so entries never expire early. Puts create the map.
+ *
+ * MAP_TOUCH sends no event: events carry no expiry times, so a copy of the map relies on the expiry
+ * event, which follows at the new time.
  */
 #include "fsm/objects/element.h"
 
@@ -80,19 +84,43 @@ static uint64_t expiry_of(const struct vxc_fsm *fsm, int64_t ttl_ms,
     return ttl_ms == 0 ? 0 : fsm->stamp_ms + (uint64_t)ttl_ms;
 }
 
+/* Writes the entry's row and deadline. Its map exists, and `value` is not borrowed from a row. */
+static void store_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
+                        const struct vxc_element_lookup *lookup, struct vxc_slice value)
+{
+    const uint64_t due_ms = expiry_of(fsm, command->a, lookup);
+    const uint64_t old_due_ms = lookup->found ? lookup->old.expires_at_ms : 0;
+    const uint64_t size = entry_size(command->key, value);
+    const uint64_t old_size = lookup->found ? entry_size(command->key, lookup->old.value) : 0;
+    const struct vxc_element element = {
+        .version = fsm->index, .expires_at_ms = due_ms, .key = command->key, .value = value};
+
+    if (old_due_ms != 0) {
+        vxc_deadline_remove(fsm, old_due_ms, VXC_DEADLINE_MAP_ENTRY,
+                            vxc_row_key_slice(&lookup->key), old_size);
+    }
+    if (due_ms != 0) {
+        vxc_deadline_add(fsm, due_ms, VXC_DEADLINE_MAP_ENTRY, vxc_row_key_slice(&lookup->key),
+                         size);
+        lookup->object->header.flags |= fsm->format >= VXC_FORMAT_MARKS ? VXC_OBJECT_HAS_TTLS : 0;
+    }
+    vxc_element_put(fsm, VXC_DB_MAPS, &lookup->key, &element);
+    vxc_skip_cache_on_put(fsm, &lookup->key);
+    vxc_object_adjust_totals(fsm, lookup->object, lookup->found ? 0 : 1,
+                             (int64_t)(size - old_size));
+    if (due_ms != 0 && old_due_ms == 0) {
+        fsm->reclaim.added++;
+        vxc_usage_on_ttl_added(fsm, command->namespace_id);
+    }
+}
+
 /* Writes the command's value. On failure, nothing changes and *result is the error. */
 static void write_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
                         struct vxc_element_lookup *lookup, struct vxc_result *result)
 {
-    const uint64_t due_ms = expiry_of(fsm, command->a, lookup);
     uint64_t size = entry_size(command->key, command->value);
     uint64_t old_size = lookup->found ? entry_size(command->key, lookup->old.value) : 0;
     uint64_t name_cost = lookup->object == NULL ? vxc_object_cost(command->name) : 0;
-    struct vxc_element element = {.version = fsm->index,
-                                  .expires_at_ms = due_ms,
-                                  .key = command->key,
-                                  .value = command->value};
-    uint64_t old_due_ms = lookup->found ? lookup->old.expires_at_ms : 0;
 
     if (!vxc_object_check_namespace_limit(
             fsm, command, lookup->object,
@@ -110,23 +138,28 @@ static void write_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
         vxc_object_row_key(lookup->object, &lookup->key);
         vxc_row_key_append_user_key(&lookup->key, command->key);
     }
-    if (old_due_ms != 0) {
-        vxc_deadline_remove(fsm, old_due_ms, VXC_DEADLINE_MAP_ENTRY,
-                            vxc_row_key_slice(&lookup->key), old_size);
+    store_entry(fsm, command, lookup, command->value);
+}
+
+/* The entry's size does not change, so no limit or quota applies. */
+static void touch_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
+                        const struct vxc_element_lookup *lookup, struct vxc_result *result)
+{
+    result->found = lookup->found;
+    if (lookup->found && expiry_of(fsm, command->a, lookup) != lookup->old.expires_at_ms) {
+        store_entry(fsm, command, lookup, vxc_fsm_copy_to_scratch(fsm, lookup->old.value));
     }
-    if (element.expires_at_ms != 0) {
-        vxc_deadline_add(fsm, element.expires_at_ms, VXC_DEADLINE_MAP_ENTRY,
-                         vxc_row_key_slice(&lookup->key), size);
-        lookup->object->header.flags |= fsm->format >= VXC_FORMAT_MARKS ? VXC_OBJECT_HAS_TTLS : 0;
-    }
-    vxc_element_put(fsm, VXC_DB_MAPS, &lookup->key, &element);
-    vxc_skip_cache_on_put(fsm, &lookup->key);
-    vxc_object_adjust_totals(fsm, lookup->object, lookup->found ? 0 : 1,
-                             (int64_t)(size - old_size));
-    if (due_ms != 0 && old_due_ms == 0) {
-        fsm->reclaim.added++;
-        vxc_usage_on_ttl_added(fsm, command->namespace_id);
-    }
+}
+
+uint64_t vxc_fsm_rewritten_bytes(struct vxc_fsm *fsm, const struct vxc_command *command)
+{
+    VXC_UNINITIALIZED struct vxc_element_lookup lookup;
+    struct vxc_result unused;
+
+    return command->op == VXC_OP_MAP_TOUCH &&
+                   vxc_element_find(fsm, VXC_WATCH_MAP, command, &lookup, &unused) && lookup.found
+               ? lookup.old.value.size
+               : 0;
 }
 
 static void remove_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
@@ -185,7 +218,7 @@ static void apply_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
     VXC_UNINITIALIZED struct vxc_element_lookup lookup;
     bool matches;
 
-    if (vxc_op_stores_map_entry(command->op) && !vxc_map_check_ttl(fsm, command->a, result)) {
+    if (vxc_op_has_ttl(command->op) && !vxc_map_check_ttl(fsm, command->a, result)) {
         return;
     }
     if (!vxc_element_find(fsm, VXC_WATCH_MAP, command, &lookup, result)) {
@@ -212,6 +245,9 @@ static void apply_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
         if (lookup.found && matches) {
             write_entry(fsm, command, &lookup, result);
         }
+        break;
+    case VXC_OP_MAP_TOUCH:
+        touch_entry(fsm, command, &lookup, result);
         break;
     case VXC_OP_MAP_REMOVE:
     case VXC_OP_MAP_REMOVE_IF:

@@ -1,5 +1,6 @@
 /* Turns a request into a command or query of the state machine. The regular cases come from
  * VXC_REQUEST_MAP in message.def. */
+#include "base/planted.h"
 #include "gateway/internal.h"
 
 #include <string.h>
@@ -260,13 +261,23 @@ int vxc_route_transaction_kinds(const struct vxc_message *m, struct vxc_buffer *
     return rv;
 }
 
-/* A member exits on an operation that it does not know, and requests are not checked against the
- * state format. The first operation of a later format must add that check. */
+/* vxc_route_check_format() does not look into lists of commands. */
 #define X(NAME, number, text, OBJECT, PERMISSION, EFFECT, SPACE, AUDIT, NEST, format, traits)      \
-    static_assert(format <= VXC_FORMAT_SERVED_MIN,                                                 \
-                  #NAME ": refuse it until the state has migrated");
+    static_assert(format <= VXC_FORMAT_SERVED_MIN || VXC_NEST_##NEST == VXC_NEST_NO,               \
+                  #NAME ": refuse it in a list too until the state has migrated");
 #include "base/operation.def"
 #undef X
+
+int vxc_route_check_format(const struct vxc_command *c, unsigned format, const char **text)
+{
+    if (vxc_op_info(c->op)->format <= format || VXC_PLANTED(new_operation_in_old_format)) {
+        return 0;
+    }
+    *text = "the write had no effect: it needs a newer state format, but a member runs an older "
+            "release, holds the format with --state-format or is unreachable; upgrade or start "
+            "the member, or remove the option (see vxc status)";
+    return VXC_EUNSUPPORTED;
+}
 
 static bool op_creates_object_implicitly(uint16_t op)
 {
@@ -304,7 +315,7 @@ __attribute__((noinline)) static int complete_command(const struct vxc_message *
                                                       struct vxc_buffer *scratch,
                                                       struct vxc_command *c, const char **text)
 {
-    if (c->a < 0 && c->a != VXC_COMMAND_KEEP_TTL && vxc_op_stores_map_entry(c->op)) {
+    if (c->a < 0 && c->a != VXC_COMMAND_KEEP_TTL && vxc_op_has_ttl(c->op)) {
         return fail_invalid(text, "the TTL is too long; use 0 for no expiry");
     }
     switch (m->kind) {

@@ -33,6 +33,10 @@ static void map_calls_put_get_replace_remove_and_expire_entries(void **state)
     assert_int_equal(reply.value.size, 3);
     assert_string_equal(reply.value.data, "one"); /* a zero follows */
     vxc_reply_free(&reply);
+    assert_int_equal(vxc_map_touch(client, "m", vxc_text("missing"), 1, &done), 0);
+    assert_false(done);
+    assert_int_equal(vxc_map_touch(client, "m", key, 0, &done), 0);
+    assert_true(done);
     assert_int_equal(vxc_map_put_if_absent(client, "m", key, vxc_text("two"), &done), 0);
     assert_false(done);
     assert_int_equal(vxc_map_put_if_absent(client, "m", vxc_text("l"), vxc_text(""), &done), 0);

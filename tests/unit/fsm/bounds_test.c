@@ -224,6 +224,7 @@ static const struct bounds_case cases[] = {
     CASE(MAP_REMOVE_IF, MAP, .name = "map", .key = "k", .expect = "v"),
     CASE(MAP_REPLACE, MAP, .name = "map", .key = "k", .value = "new"),
     CASE(MAP_REPLACE_IF, MAP, .name = "map", .key = "k", .value = "new", .expect = "v"),
+    CASE(MAP_TOUCH, MAP, .name = "map", .key = "k", .a = 60000),
     CASE(MAP_CLEAR, MAP, .name = "map"),
     CASE(MAP_CLEAR, MAP | DUE | OBSERVED, .name = "map"),
     CASE(MAP_DESTROY, MAP, .name = "map"),

@@ -136,7 +136,22 @@ bool model_has_bad_ttl(const struct model *m, const struct vxc_command *c)
 {
     return c->a < 0 && !(c->a == VXC_COMMAND_KEEP_TTL && m->upgraded) &&
            (c->op == VXC_OP_MAP_PUT || c->op == VXC_OP_MAP_PUT_IF_ABSENT ||
-            c->op == VXC_OP_MAP_REPLACE || c->op == VXC_OP_MAP_REPLACE_IF);
+            c->op == VXC_OP_MAP_REPLACE || c->op == VXC_OP_MAP_REPLACE_IF ||
+            c->op == VXC_OP_MAP_TOUCH);
+}
+
+static void apply_touch(struct model *m, const struct vxc_command *c, struct model_result *out)
+{
+    const struct item *item = model_find_item(m, VXC_WATCH_MAP, c);
+    struct vxc_command same_value = *c;
+
+    if (model_has_bad_ttl(m, c)) {
+        out->result.code = VXC_EINVAL;
+    } else if (item != NULL) {
+        same_value.value = item->value;
+        put_item(m, VXC_WATCH_MAP, &same_value);
+        out->result.found = true;
+    }
 }
 
 static void apply_map(struct model *m, const struct vxc_command *c, struct model_result *out)
@@ -256,6 +271,8 @@ bool model_apply_data(struct model *m, const struct vxc_command *c, struct model
         if (!apply_whole(m, VXC_WATCH_MAP, VXC_OP_MAP_CREATE, VXC_OP_MAP_CLEAR, c, out)) {
             apply_map(m, c, out);
         }
+    } else if (c->op == VXC_OP_MAP_TOUCH) {
+        apply_touch(m, c, out);
     } else if (c->op >= VXC_OP_SET_CREATE && c->op <= VXC_OP_SET_DESTROY) {
         if (!apply_whole(m, VXC_WATCH_SET, VXC_OP_SET_CREATE, VXC_OP_SET_CLEAR, c, out)) {
             apply_set_or_multimap(m, VXC_WATCH_SET, c, out);

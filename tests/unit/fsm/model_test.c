@@ -550,6 +550,10 @@ static void add_command(struct world *w, struct vxc_buffer *entry)
     }
     if (kind < 9) {
         fill_data(w, &c);
+        if (c.op < VXC_OP_SET_CREATE && vxc_fsm_has_operation(w->fast.fsm, VXC_OP_MAP_TOUCH) &&
+            one_in(w, 6)) {
+            c.op = VXC_OP_MAP_TOUCH; /* it cannot be nested */
+        }
     } else if (kind < 13) {
         fill_multimap(w, &c);
     } else if (kind < 16) {

@@ -50,6 +50,7 @@ static void a_write_that_needs_a_newer_state_format_is_rejected_as_unsupported(v
         [VXC_OP_LIMIT_SET] = 3,    [VXC_OP_SITE_SET] = 4,        [VXC_OP_FAILOVER] = 4,
         [VXC_OP_TOPOLOGY_SET] = 5, [VXC_OP_WATCH_CHANGES] = 5,   [VXC_OP_EXPIRE] = 6,
         [VXC_OP_RECLAIM] = 7,      [VXC_OP_NAMESPACE_PRUNE] = 7, [VXC_OP_NAMESPACE_REMOVE] = 7,
+        [VXC_OP_MAP_TOUCH] = 8,
     };
 
     (void)state;

@@ -14,9 +14,9 @@ bool vxc_namespace_must_not_create(const struct vxc_cli *cli)
 {
     const struct vxc_cli_command *c = cli->command;
 
-    return c->only_reads ||
-           vxc_op_has_effect(vxc_message_op((uint16_t)c->operation),
-                             VXC_EFFECTS_READ | VXC_EFFECTS_DELETE | VXC_EFFECTS_REPLACE);
+    return c->only_reads || vxc_op_has_effect(vxc_message_op((uint16_t)c->operation),
+                                              VXC_EFFECTS_READ | VXC_EFFECTS_DELETE |
+                                                  VXC_EFFECTS_REPLACE | VXC_EFFECT_TOUCH);
 }
 
 int vxc_namespace_check_removal(const struct vxc_cli *cli, int operation)

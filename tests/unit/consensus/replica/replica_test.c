@@ -1251,6 +1251,29 @@ static void start_fails_if_the_vote_is_missing(void **state)
     world_destroy(&world);
 }
 
+/* Otherwise a burst of small requests could rewrite gigabytes between two state commits. */
+static void touches_fill_an_entry_like_puts_of_their_values(void **state)
+{
+    static const uint8_t value[VXC_ENTRY_SIZE_TARGET / 2];
+    const struct vxc_command touch = {
+        .op = VXC_OP_MAP_TOUCH, .name = text("m"), .key = text("k"), .a = 60000};
+    struct world world;
+    struct write put;
+
+    (void)state;
+    begin(&world, &(struct world_options){.seed = 1, .lockstep = true});
+    assert_int_equal(world_put(&world, &put, "k", vxc_slice(value, sizeof value)), 0);
+    world_wait(&world, &put);
+    for (int i = 0; i < 6; i++) {
+        assert_int_equal(vxc_replica_propose(world.replica, &touch, NULL), 0);
+    }
+    assert_int_equal(world.replica->proposals.open_count, 2);
+    assert_true(vxc_replica_queue_bytes(world.replica) > 6 * sizeof value);
+    world_quiet(&world);
+    assert_int_equal(vxc_replica_queue_bytes(world.replica), 0);
+    world_destroy(&world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1294,6 +1317,7 @@ int main(void)
         cmocka_unit_test(start_fails_if_the_log_is_missing),
         cmocka_unit_test(start_fails_if_a_vote_exists_without_log_and_state),
         cmocka_unit_test(start_fails_if_the_vote_is_missing),
+        cmocka_unit_test(touches_fill_an_entry_like_puts_of_their_values),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

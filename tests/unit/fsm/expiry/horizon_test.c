@@ -139,6 +139,45 @@ static void a_write_first_sends_the_overdue_expiry_event_of_its_key(void **state
     assert_int_equal(events_of(h, "busy"), BACKLOG + 1);
 }
 
+static bool touch(struct harness *h, const char *map, const char *key, int64_t ttl_ms)
+{
+    struct vxc_command command = fixture_command(VXC_OP_MAP_TOUCH, map, key, NULL);
+
+    command.a = ttl_ms;
+    assert_int_equal(harness_run(h, command)->code, 0);
+    return h->f.result.found;
+}
+
+static void a_touch_revives_no_entry_that_is_due(void **state)
+{
+    struct harness *h = *state;
+
+    (void)begin_backlog(h, false);
+    assert_false(touch(h, "other", "00000", 0)); /* its row still exists */
+    assert_false(touch(h, "busy", "09999", 0));  /* its event is still unsent */
+    catch_up(h);
+    assert_false(contains(h, "other", "00000"));
+    assert_false(contains(h, "busy", "09999"));
+    assert_int_equal(events_of(h, "busy"), BACKLOG);
+}
+
+static void a_touch_sends_no_event_and_moves_the_expiry_event(void **state)
+{
+    struct harness *h = *state;
+
+    fill(h, "m", 2, TTL_MS);
+    (void)watch(h, open_session(h, "watcher"), VXC_WATCH_MAP, "m", NULL);
+    assert_true(touch(h, "m", "00000", 1));
+    assert_true(touch(h, "m", "00001", 0));
+    assert_int_equal(events_of(h, "m"), 0);
+    fixture_pass_time(&h->f, 1);
+    assert_int_equal(events_of(h, "m"), 1);
+    assert_int_equal(h->events[h->event_count - 1].type, VXC_EVENT_EXPIRE);
+    fixture_pass_time(&h->f, TTL_MS);
+    assert_int_equal(events_of(h, "m"), 1);
+    assert_true(contains(h, "m", "00001"));
+}
+
 static void the_size_of_a_small_map_does_not_wait_for_the_expired_row_count(void **state)
 {
     struct harness *h = *state;
@@ -158,6 +197,8 @@ int main(void)
         test(an_unwatched_map_expires_on_time),
         test(a_watched_map_expires_ahead_of_the_backlog_of_another_map),
         test(a_new_watch_does_not_revive_an_expired_entry),
+        test(a_touch_revives_no_entry_that_is_due),
+        test(a_touch_sends_no_event_and_moves_the_expiry_event),
         test(unwatched_keys_expire_without_an_event_or_a_backlog),
         test(a_query_is_late_only_if_it_covers_a_due_entry_that_awaits_its_expiry_event),
         test(a_write_first_sends_the_overdue_expiry_event_of_its_key),

@@ -1,5 +1,7 @@
 #include "unit/fsm/fixture.h"
 
+#include "fsm/tenants/limit.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -133,6 +135,46 @@ static void a_ttl_counts_from_the_stamp_of_its_write(void **state)
     fixture_pass_time(f, 1);
     assert_false(get(f, "k")->found);
     assert_int_equal(size_of(f), 0);
+    assert_true(vxc_fsm_next_deadline_ms(f->fsm) == UINT64_MAX);
+}
+
+static const struct vxc_result *touch(struct fixture *f, const char *key, int64_t ttl_ms)
+{
+    struct vxc_command c = fixture_command(VXC_OP_MAP_TOUCH, "m", key, NULL);
+
+    c.a = ttl_ms;
+    return fixture_run(f, &c);
+}
+
+static void a_touch_changes_only_the_expiry_time(void **state)
+{
+    struct fixture *f = *state;
+
+    assert_false(touch(f, "k", 10)->found);
+    assert_int_equal(vxc_fsm_quota_used(f->fsm), 0); /* it has created no map */
+    (void)put(f, "k", "value", 0);
+    fixture_restart(f);
+    fixture_pass_time(f, 1000); /* the TTL counts from the touch */
+    assert_true(touch(f, "k", 10)->found);
+    assert_int_equal(touch(f, "k", -1)->code, VXC_EINVAL);
+    fixture_pass_time(f, 9);
+    assert_true(touch(f, "k", VXC_COMMAND_KEEP_TTL)->found);
+    assert_slice_is(get(f, "k")->value, "value");
+    fixture_pass_time(f, 1);
+    assert_false(get(f, "k")->found);
+}
+
+static void a_touch_succeeds_above_the_namespace_limit(void **state)
+{
+    struct fixture *f = *state;
+    const struct vxc_command limit = {
+        .op = VXC_OP_LIMIT_SET, .a = VXC_RESOURCE_NAMESPACE_BYTES, .b = 1};
+
+    (void)put(f, "k", "value", 0);
+    assert_int_equal(fixture_run(f, &limit)->code, 0);
+    assert_int_equal(put(f, "j", "", 0)->code, VXC_ELIMIT);
+    assert_true(touch(f, "k", 10)->found);
+    assert_true(touch(f, "k", 0)->found);
     assert_true(vxc_fsm_next_deadline_ms(f->fsm) == UINT64_MAX);
 }
 
@@ -395,6 +437,8 @@ int main(void)
         T(a_put_without_ttl_cancels_the_ttl),
         T(a_ttl_counts_from_the_stamp_of_its_write),
         T(a_timed_scan_returns_expiry_times),
+        T(a_touch_changes_only_the_expiry_time),
+        T(a_touch_succeeds_above_the_namespace_limit),
         T(a_negative_ttl_is_refused),
         T(clear_empties_in_one_step_and_forgets_ttls),
         T(destroy_frees_name_and_quota),

@@ -117,6 +117,35 @@ static void a_client_without_the_ordering_feature_may_retry_in_any_order(void **
     client_close(&c);
 }
 
+static void an_operation_of_a_later_format_is_refused_and_holds_back_no_write(void **state)
+{
+    const struct vxc_command upgrade = {.op = VXC_OP_UPGRADE, .a = VXC_FORMAT_LATEST};
+    struct vxc_message touch = message_of(VXC_KIND_MAP_TOUCH);
+    struct vxc_message reply;
+    struct world *w;
+    struct client c;
+    uint32_t id;
+
+    assert_int_equal(world_teardown(state), 0);
+    fixture_format = vxc_op_info(VXC_OP_MAP_TOUCH)->format - 1u;
+    assert_int_equal(world_setup(state), 0);
+    fixture_format = VXC_FORMAT_LATEST;
+    w = *state;
+    touch.map_touch = (struct vxc_msg_map_touch){.map = text("m"), .key = text("k"), .ttl_ms = 9};
+    (void)open_session(w, &c, ORDER);
+    id = client_send_with_floor(&c, 1, 0, &touch);
+    assert_int_equal(w->replica.proposal_count, 0);
+    client_expect_error(&c, id, VXC_EUNSUPPORTED, "newer state format");
+    expect_success(&c, put(&c, 2, 0));
+
+    assert_int_equal(fixture_run(&w->state, &upgrade)->code, 0);
+    id = client_send_with_floor(&c, 3, 2, &touch);
+    world_commit(w);
+    client_expect(&c, id, VXC_KIND_TRUTH_REPLY, &reply);
+    assert_true(reply.truth_reply.truth);
+    client_close(&c);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, world_setup, world_teardown)
 
 int main(void)
@@ -126,6 +155,7 @@ int main(void)
         TEST(a_full_reply_cache_rejects_writes_until_the_client_retries_in_order),
         TEST(a_rejected_write_is_not_executed_after_a_later_one),
         TEST(a_client_without_the_ordering_feature_may_retry_in_any_order),
+        TEST(an_operation_of_a_later_format_is_refused_and_holds_back_no_write),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -133,6 +133,19 @@ public final class VxcMap extends DataHandle<VxcMap> {
         return truth(() -> message(Kind.MAP_REPLACE_IF, name, key(key), value(expected), value(value), ttl(ttlMs)));
     }
 
+    /**
+     * Sets only the TTL of an entry, and sends no event. Returns false if the key is absent. It fails with
+     * {@code EUNSUPPORTED} or {@code EKIND} until the cluster has state format 8.
+     */
+    public CompletionStage<Boolean> setTtl(byte[] key, long ttlMs) {
+        return truth(() -> message(Kind.MAP_TOUCH, name, key(key), ttl(ttlMs)));
+    }
+
+    /** Like {@link #setTtl}, but the entry no longer expires. */
+    public CompletionStage<Boolean> removeTtl(byte[] key) {
+        return truth(() -> message(Kind.MAP_TOUCH, name, key(key), 0L));
+    }
+
     /** Removes all entries atomically and returns their number. */
     public CompletionStage<Long> clear() {
         return number(() -> message(Kind.MAP_CLEAR, name));

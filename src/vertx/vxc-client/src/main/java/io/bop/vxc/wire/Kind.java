@@ -150,6 +150,7 @@ public enum Kind {
     MAP_DESTROY(141, WRITE, "truth_reply", "map:BYTES"),
     MAP_LIST(142, READ, "page_reply", "cursor:OPT_BYTES limit:U32 prefix:BYTES"),
     MAP_CREATE(143, WRITE, "truth_reply", "map:BYTES"),
+    MAP_TOUCH(144, WRITE, "truth_reply", "map:BYTES key:BYTES ttl_ms:U64"),
     SET_ADD(150, WRITE, "truth_reply", "set:BYTES value:BYTES"),
     SET_REMOVE(151, WRITE, "truth_reply", "set:BYTES value:BYTES"),
     SET_CONTAINS(152, READ, "truth_reply", "set:BYTES value:BYTES"),
