@@ -4,6 +4,8 @@ import io.bop.vxc.core.Ordering;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
 /** A granted lock. Thread-safe. */
 public final class HeldLock {
@@ -17,6 +19,7 @@ public final class HeldLock {
     private volatile boolean observed; // the holder can learn of a loss
     private volatile boolean over; // never reset
     private final AtomicReference<Ordering> releaseOrdering;
+    private volatile BiConsumer<Ordering, Runnable> releaseGate = (ordering, submit) -> submit.run();
 
     HeldLock(VxcLock lock, long session, long token, VxcLock.OnDoubt onDoubt) {
         this.lock = lock;
@@ -81,7 +84,7 @@ public final class HeldLock {
         if (!release.compareAndSet(null, first)) {
             return release.get();
         }
-        lock.ordered(releaseOrdering()).release(token).whenComplete((held, failure) -> {
+        submitRelease(ordering -> lock.ordered(ordering).release(token).whenComplete((held, failure) -> {
             if (failure == null) {
                 lock.client.locks().remove(this);
                 first.complete(held);
@@ -89,7 +92,7 @@ public final class HeldLock {
                 notReleased(failure);
                 first.completeExceptionally(failure);
             }
-        });
+        }));
         return first;
     }
 
@@ -103,8 +106,19 @@ public final class HeldLock {
         releaseOrdering.updateAndGet(ordering -> ordering.in(lane));
     }
 
-    Ordering releaseOrdering() {
-        return releaseOrdering.get();
+    /**
+     * Lets the program delay every release of this lock until it has submitted the calls that must precede it.
+     *
+     * @param gate takes the release's place in the send queue, and a task that submits it
+     * @hidden
+     */
+    public void releaseThrough(BiConsumer<Ordering, Runnable> gate) {
+        releaseGate = gate;
+    }
+
+    void submitRelease(Consumer<Ordering> submit) {
+        Ordering ordering = releaseOrdering.get();
+        releaseGate.accept(ordering, () -> submit.accept(ordering));
     }
 
     private void notReleased(Throwable failure) {

@@ -3,7 +3,6 @@ package io.bop.vxc;
 import io.bop.vxc.core.ClusterMemory;
 import io.bop.vxc.core.Core;
 import io.bop.vxc.core.Endpoint;
-import io.bop.vxc.core.Ordering;
 import io.bop.vxc.core.Router;
 import io.bop.vxc.core.SessionWish;
 import io.bop.vxc.net.Connection;
@@ -468,8 +467,8 @@ public final class VxcClient implements AutoCloseable {
     /** Releases the lock in the background, for as long as that takes. */
     void discard(HeldLock held) {
         locks.remove(held);
-        Ordering ordering = held.releaseOrdering();
-        execute(nowMs -> core.discardLock(held.session, held.lock.name, held.token(), ordering, nowMs), () -> { });
+        held.submitRelease(ordering -> execute(
+                nowMs -> core.discardLock(held.session, held.lock.name, held.token(), ordering, nowMs), () -> { }));
     }
 
     Watches watches() {

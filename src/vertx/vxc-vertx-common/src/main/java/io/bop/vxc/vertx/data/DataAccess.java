@@ -6,11 +6,14 @@ import io.bop.vxc.VxcClient;
 import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcException;
 import io.bop.vxc.core.Ordering;
+import io.bop.vxc.vertx.impl.CallQueue;
+import io.bop.vxc.vertx.impl.Turn;
 import io.bop.vxc.vertx.node.ClusterNode;
 import io.bop.vxc.vertx.node.Stages;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 
 /**
  * Sends the requests for shared data, with their session, fence and lanes. A write that has had no effect when the
@@ -59,9 +62,48 @@ final class DataAccess {
         return captured ? this : new DataAccess(node, fence, true, isFenced() ? 0 : node.lockSession(), lane);
     }
 
-    <H extends DataHandle<H>, T> CompletionStage<T> send(Function<VxcClient, H> object,
+    /** The kind of a call of one request. */
+    Turn.Kind kind() {
+        return captured ? Turn.Kind.WRITE : Turn.Kind.READ;
+    }
+
+    private Ordering ordering() {
+        return node.orderOfData(session).in(fence).in(lane);
+    }
+
+    /**
+     * Begins a call now, or on another thread when it is its turn.
+     *
+     * @param describe adds what the call uses
+     * @param requests takes the turn to {@link #send} them in, which is {@code null} if the call needs none
+     */
+    <T> CompletionStage<T> inTurn(Turn.Kind kind, UnaryOperator<Turn> describe,
+            Function<Turn, CompletionStage<T>> requests) {
+        CallQueue queue = node.callQueue(CallQueue.class);
+        if (kind != Turn.Kind.SERIES && queue.isIdle()) {
+            return requests.apply(null);
+        }
+        Turn turn = describe.apply(new Turn(kind, ordering())).behindRelease(isFenced() ? fence.name() : null);
+        queue.enter(turn);
+        CompletableFuture<T> result = new CompletableFuture<>();
+        Stages.whenDone(turn.due(), (due, refusal) -> {
+            CompletionStage<T> sent = refusal == null ? Stages.of(() -> requests.apply(turn)) : Stages.failed(refusal);
+            // The result comes first, so that the results of a caller keep their order too.
+            Stages.whenDone(sent, (reply, failure) -> {
+                Stages.complete(result, reply, failure);
+                turn.end();
+            });
+            if (kind != Turn.Kind.SERIES) {
+                turn.end();
+            }
+        });
+        return result;
+    }
+
+    /** @param turn that of {@link #inTurn} */
+    <H extends DataHandle<H>, T> CompletionStage<T> send(Turn turn, Function<VxcClient, H> object,
             Function<H, CompletionStage<T>> request) {
-        Ordering ordering = node.orderOfData(session).in(fence).in(lane);
+        Ordering ordering = turn == null ? ordering() : turn.ordering();
         CompletionStage<T> sent = node.inSession(session, client -> {
             H handle = object.apply(client).direct().inSession(session).ordered(ordering);
             return request.apply(fence == null ? handle : handle.fencedBy(fence));

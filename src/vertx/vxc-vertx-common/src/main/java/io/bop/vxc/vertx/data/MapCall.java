@@ -3,10 +3,12 @@ package io.bop.vxc.vertx.data;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.bop.vxc.VxcMap;
+import io.bop.vxc.vertx.impl.Turn;
 import io.bop.vxc.vertx.node.Stages;
+import io.bop.vxc.vertx.node.Threads;
 import io.vertx.core.VertxException;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** The requests of one operation on a map, for {@link SharedMap} and {@link SyncMap}. */
@@ -16,14 +18,27 @@ final class MapCall extends ObjectCall<VxcMap> {
 
     private final String name;
     private final Values values;
-    private final Executor caller;
 
-    /** @param caller runs a task on the caller's context or thread */
-    MapCall(DataAccess access, String name, Values values, Classes classes, Executor caller) {
+    MapCall(DataAccess access, String name, Values values, Classes classes) {
         super(access, client -> client.map(name), values::encode, classes);
         this.name = name;
         this.values = values;
-        this.caller = caller;
+    }
+
+    @Override
+    Turn describe(Turn turn, byte[] key) {
+        return super.describe(turn, key).on(name, key);
+    }
+
+    /** Runs a write that may take several requests. The caller's later calls on the key wait until it has finished. */
+    <T> CompletionStage<T> series(byte[] key, Function<Turn, CompletionStage<T>> requests) {
+        return inTurn(Turn.Kind.SERIES, key, requests);
+    }
+
+    <T> CompletionStage<T> contended(byte[] key) {
+        return Stages.failed(new VertxException("a conditional write to the map \"" + name + "\", key "
+                + Contents.shown(key) + ", had no effect: other clients rewrote the entry during all " + ATTEMPTS_MAX
+                + " attempts; retry it", true));
     }
 
     private boolean matches(byte[] stored, byte[] expected) {
@@ -39,26 +54,25 @@ final class MapCall extends ObjectCall<VxcMap> {
     CompletionStage<Supplier<Boolean>> ifMatches(Object key, Object expectedValue, Pair<VxcMap, Boolean> write) {
         byte[] expected = encode(expectedValue);
         byte[] keyBytes = encode(key);
-        return submitted(keyBytes, attempt(keyBytes, expected, expected, write, ATTEMPTS_MAX))
-                .thenApply(done -> () -> done);
+        CompletionStage<Boolean> written = Equivalence.hasOneEncoding(expected)
+                ? request(keyBytes, map -> write.send(map, keyBytes, expected))
+                : series(keyBytes, turn -> attempt(turn, keyBytes, expected, expected, write, ATTEMPTS_MAX));
+        return written.thenApply(done -> () -> done);
     }
 
-    private CompletionStage<Boolean> attempt(byte[] key, byte[] expected, byte[] bytes, Pair<VxcMap, Boolean> write,
-            int left) {
-        return send(map -> write.send(map, key, bytes)).thenCompose(done -> {
-            if (done || Equivalence.hasOneEncoding(expected)) {
-                return completedFuture(done);
+    /** Values are not compared on the caller's context, which may be blocked in a call that waits for this one. */
+    private CompletionStage<Boolean> attempt(Turn turn, byte[] key, byte[] expected, byte[] bytes,
+            Pair<VxcMap, Boolean> write, int left) {
+        return send(turn, map -> write.send(map, key, bytes)).thenCompose(done -> {
+            if (done) {
+                return completedFuture(true);
             }
-            return send(map -> map.get(key)).thenComposeAsync(stored -> {
+            return send(turn, map -> map.get(key)).thenComposeAsync(stored -> {
                 if (stored == null || !matches(stored, expected)) {
                     return completedFuture(false);
                 }
-                return left > 1
-                        ? attempt(key, expected, stored, write, left - 1)
-                        : Stages.failed(new VertxException("a conditional write to the map \"" + name + "\", key "
-                                + Contents.shown(key) + ", had no effect: other clients rewrote the entry during all "
-                                + ATTEMPTS_MAX + " attempts; retry it", true));
-            }, caller);
+                return left > 1 ? attempt(turn, key, expected, stored, write, left - 1) : contended(key);
+            }, Threads::compute);
         });
     }
 }

@@ -4,6 +4,7 @@ import io.bop.vxc.DataHandle;
 import io.bop.vxc.Entry;
 import io.bop.vxc.Page;
 import io.bop.vxc.VxcClient;
+import io.bop.vxc.vertx.impl.Turn;
 import io.bop.vxc.vertx.node.Contexts;
 import io.bop.vxc.vertx.node.Stages;
 import io.vertx.core.Future;
@@ -32,6 +33,7 @@ class ObjectCall<H extends DataHandle<H>> {
     private final Function<Object, byte[]> encoder;
     private final Classes classes;
     private Consumer<byte[]> submitted = key -> { };
+    private long encodedBytes;
 
     ObjectCall(DataAccess access, Function<VxcClient, H> handle, Function<Object, byte[]> encoder, Classes classes) {
         this.access = access;
@@ -50,34 +52,59 @@ class ObjectCall<H extends DataHandle<H>> {
     }
 
     byte[] encode(Object value) {
-        return classes.with(() -> encoder.apply(value));
+        byte[] bytes = classes.with(() -> encoder.apply(value));
+        encodedBytes += bytes.length;
+        return bytes;
+    }
+
+    boolean isFenced() {
+        return access.isFenced();
     }
 
     // ---- requests ----
 
-    /** Passes the encoded key to the listener as soon as the operation's first request has been submitted. */
+    /** Passes the encoded key, or null, to the listener once the operation's first request has been submitted. */
     void onSubmitted(Consumer<byte[]> listener) {
         submitted = listener;
     }
 
-    <T> CompletionStage<T> submitted(byte[] key, CompletionStage<T> stage) {
-        submitted.accept(key);
-        return stage;
+    Turn describe(Turn turn, byte[] key) {
+        return turn.holding(encodedBytes);
     }
 
-    <T> CompletionStage<T> send(Function<H, CompletionStage<T>> request) {
-        return access.send(handle, request);
+    /**
+     * See {@link DataAccess#inTurn}.
+     *
+     * @param key {@code null} for a call on the whole object
+     */
+    <T> CompletionStage<T> inTurn(Turn.Kind kind, byte[] key, Function<Turn, CompletionStage<T>> requests) {
+        return access.inTurn(kind, turn -> describe(turn, key), turn -> {
+            CompletionStage<T> stage = requests.apply(turn);
+            submitted.accept(key);
+            return stage;
+        });
     }
 
-    <T, R> CompletionStage<Supplier<R>> send(Function<H, CompletionStage<T>> request, Function<T, R> decode) {
-        return send(request).thenApply(reply -> () -> decode.apply(reply));
+    <T> CompletionStage<T> inTurn(byte[] key, Function<Turn, CompletionStage<T>> request) {
+        return inTurn(access.kind(), key, request);
+    }
+
+    /** Sends a request of a call whose turn has come. */
+    <T> CompletionStage<T> send(Turn turn, Function<H, CompletionStage<T>> request) {
+        return access.send(turn, handle, request);
+    }
+
+    /** @param key {@code null} for a call on the whole object */
+    <T> CompletionStage<T> request(byte[] key, Function<H, CompletionStage<T>> request) {
+        return inTurn(key, turn -> send(turn, request));
     }
 
     /** @param decode takes the key's bytes and the reply */
     <T, R> CompletionStage<Supplier<R>> send(Object key, BiFunction<H, byte[], CompletionStage<T>> request,
             BiFunction<byte[], T, R> decode) {
         byte[] keyBytes = encode(key);
-        return submitted(keyBytes, send(to -> request.apply(to, keyBytes), reply -> decode.apply(keyBytes, reply)));
+        return request(keyBytes, to -> request.apply(to, keyBytes))
+                .thenApply(reply -> () -> decode.apply(keyBytes, reply));
     }
 
     <T, R> CompletionStage<Supplier<R>> send(Object key, Object value, Pair<H, T> request,
@@ -94,7 +121,7 @@ class ObjectCall<H extends DataHandle<H>> {
     }
 
     <T, R> Future<R> run(Function<H, CompletionStage<T>> request, Function<T, R> decode) {
-        return run(() -> send(request, decode));
+        return run(() -> request(null, request).thenApply(reply -> () -> decode.apply(reply)));
     }
 
     <T, R> Future<R> run(Object key, BiFunction<H, byte[], CompletionStage<T>> request,
@@ -105,6 +132,6 @@ class ObjectCall<H extends DataHandle<H>> {
     /** @param scan requests the page at a cursor; {@code null} is the first */
     <T> ReadStream<T> stream(BiFunction<H, byte[], CompletionStage<Page>> scan, Function<Entry, T> decode) {
         return new ScanStream<>(access.node.vertx().getOrCreateContext(),
-                cursor -> send(to -> scan.apply(to, cursor)), row -> withClasses(() -> decode.apply(row)));
+                cursor -> request(null, to -> scan.apply(to, cursor)), row -> withClasses(() -> decode.apply(row)));
     }
 }

@@ -89,6 +89,7 @@ public final class SharedCounter implements Counter {
     }
 
     private <T> Future<T> call(DataAccess via, Function<VxcCounter, CompletionStage<T>> call) {
-        return Contexts.future(node.vertx(), via.send(client -> client.counter(name), call));
+        return Contexts.future(node.vertx(),
+                via.inTurn(via.kind(), turn -> turn, turn -> via.send(turn, client -> client.counter(name), call)));
     }
 }

@@ -7,20 +7,16 @@ import io.bop.vxc.WatchTarget;
 import io.bop.vxc.vertx.config.NearCacheConfig;
 import io.bop.vxc.vertx.data.ObjectCall.Pair;
 import io.bop.vxc.vertx.node.ClusterNode;
-import io.bop.vxc.vertx.node.Contexts;
-import io.bop.vxc.vertx.node.Stages;
-import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
-import io.vertx.core.VertxException;
 import io.vertx.core.shareddata.AsyncMap;
 import io.vertx.core.streams.ReadStream;
 import java.io.Serializable;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -118,7 +114,8 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
         MapCall call = newCall();
         return call.run(() -> {
             byte[] keyBytes = call.encode(key);
-            return node.nearCaches().get(name, nearCache, keyBytes, () -> call.send(map -> map.get(keyBytes)))
+            return call.inTurn(keyBytes, turn -> node.nearCaches().get(name, nearCache, keyBytes,
+                            () -> call.send(turn, map -> map.get(keyBytes))))
                     .thenApply(value -> () -> contents.value(keyBytes, value));
         });
     }
@@ -242,21 +239,20 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
 
     @Override
     public Future<Void> clear() {
-        Future<Void> cleared = newCall(access.forWrite()).run(VxcMap::clear, count -> null);
-        invalidate(null);
-        return cleared;
+        return change(call -> call.request(null, VxcMap::clear).thenApply(count -> () -> null));
     }
 
     // ---- times to live ----
 
     /**
-     * Sets the entry's TTL in milliseconds from now, replacing any earlier TTL. The value is unchanged. The request
-     * contains the value twice, so it may be at most half of {@link io.bop.vxc.Limits#VALUE_SIZE_MAX}.
+     * Sets the entry's TTL in milliseconds from now, replacing any earlier TTL. The value is not transferred, watches
+     * report no change, and near caches keep the entry. That needs state format 8; in an older cluster, the call writes
+     * the value again, which may then be at most half of {@link io.bop.vxc.Limits#VALUE_SIZE_MAX}.
      *
      * @return false if the entry does not exist
      */
     public Future<Boolean> setTtl(K key, long ttlMs) {
-        return retime(key, (map, keyBytes, value) -> map.replaceIf(keyBytes, value, value, ttlMs));
+        return retime(key, OptionalLong.of(ttlMs));
     }
 
     /**
@@ -264,30 +260,14 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
      * Otherwise like {@link #setTtl}.
      */
     public Future<Boolean> removeTtl(K key) {
-        return retime(key, (map, keyBytes, value) -> map.replaceIf(keyBytes, value, value));
+        return retime(key, OptionalLong.empty());
     }
 
-    private Future<Boolean> retime(K key, Pair<VxcMap, Boolean> put) {
-        return change(call -> call.send(key, (map, keyBytes) -> retime(map, keyBytes, put, MapCall.ATTEMPTS_MAX),
-                (keyBytes, done) -> done));
-    }
-
-    /** Puts the value that is there once more, if it is still there by then. */
-    private CompletionStage<Boolean> retime(VxcMap map, byte[] key, Pair<VxcMap, Boolean> put, int tries) {
-        return map.get(key).thenCompose(value -> {
-            if (value == null) {
-                return CompletableFuture.completedFuture(false);
-            }
-            return put.send(map, key, value).thenCompose(done -> {
-                if (done) {
-                    return CompletableFuture.completedFuture(true);
-                } else if (tries == 1) {
-                    return Stages.failed(new VertxException("cannot change the TTL of " + contents.place(key)
-                            + ": other clients changed its value during every attempt; retry the call", true));
-                }
-                return retime(map, key, put, tries - 1);
-            });
-        });
+    /** The near cache keeps the entry, because the expiry event invalidates it. */
+    private Future<Boolean> retime(K key, OptionalLong ttlMs) {
+        MapCall call = newCall(access.forWrite());
+        return call.run(() -> new TtlChange(call, call.encode(key), ttlMs, node.touchSupported()).send()
+                .thenApply(found -> () -> found));
     }
 
     // ---- changes ----
@@ -344,7 +324,7 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
     }
 
     /**
-     * Runs a write to one key. The key is invalidated just after the request is submitted, so a later get is queued
+     * Runs a write. What it changes is invalidated just after the request is submitted, so a later get is queued
      * behind the write as it is without a cache, whatever the outcome. If it were invalidated before, another thread
      * could cache the old value in between.
      */
@@ -366,9 +346,7 @@ public final class SharedMap<K, V> implements AsyncMap<K, V> {
     }
 
     private MapCall newCall(DataAccess via) {
-        Context context = node.vertx().getOrCreateContext();
         // A read that passed a write of another context would fill the cache that both use with the old value.
-        return new MapCall(nearCache == null ? via : via.inLane(name), name, values, classes.behindCaller(),
-                task -> Contexts.run(context, task));
+        return new MapCall(nearCache == null ? via : via.inLane(name), name, values, classes.behindCaller());
     }
 }

@@ -14,12 +14,10 @@ import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -98,12 +96,12 @@ public final class SyncMap<K, V> extends AbstractMap<K, V> implements Concurrent
 
     @Override
     public void clear() {
-        forWrite().send(VxcMap::clear);
+        forWrite().send(null, VxcMap::clear);
     }
 
     @Override
     public int size() {
-        return ObjectCall.count(send(VxcMap::size));
+        return ObjectCall.count(send(null, VxcMap::size));
     }
 
     @Override
@@ -173,11 +171,12 @@ public final class SyncMap<K, V> extends AbstractMap<K, V> implements Concurrent
 
     /**
      * The write expects the bytes that were read. The default methods of ConcurrentMap expect the old value instead,
-     * and would retry forever if the function modified it.
+     * and would retry forever if the function modified it. Each request has its own turn, so that the function may use
+     * the map; the caller can make no later call meanwhile.
      */
     private V update(byte[] key, UnaryOperator<V> function) {
         while (true) { // a failed write means that another one succeeded
-            byte[] stored = send(map -> map.get(key));
+            byte[] stored = send(key, map -> map.get(key));
             V value = function.apply(withClasses(() -> contents.value(key, stored)));
             if (swap(key, stored, value == null ? null : encode(value))) {
                 return value;
@@ -188,14 +187,14 @@ public final class SyncMap<K, V> extends AbstractMap<K, V> implements Concurrent
     /** {@code null} stands for no entry. */
     boolean swap(byte[] key, byte[] expected, byte[] value) {
         if (expected == null) {
-            return value == null || send(map -> defaultTtl.putIfAbsent(map, key, value)) == null;
+            return value == null || send(key, map -> defaultTtl.putIfAbsent(map, key, value)) == null;
         }
-        return send(map -> value == null ? map.removeIf(key, expected)
+        return send(key, map -> value == null ? map.removeIf(key, expected)
                 : defaultTtl.replaceIf(map, key, expected, value));
     }
 
     void store(byte[] key, byte[] value) {
-        send(map -> defaultTtl.put(map, key, value));
+        send(key, map -> defaultTtl.put(map, key, value));
     }
 
     // ---- views ----
@@ -230,7 +229,7 @@ public final class SyncMap<K, V> extends AbstractMap<K, V> implements Concurrent
             public boolean hasNext() {
                 while (!rest.hasNext() && (page == null || page.next() != null)) {
                     byte[] cursor = page == null ? null : page.next();
-                    page = send(map -> map.scan(what, cursor, 0));
+                    page = send(null, map -> map.scan(what, cursor, 0));
                     rest = page.entries().iterator();
                 }
                 return rest.hasNext();
@@ -281,8 +280,9 @@ public final class SyncMap<K, V> extends AbstractMap<K, V> implements Concurrent
         return classes.behindCaller().with(work);
     }
 
-    <T> T send(Function<VxcMap, CompletionStage<T>> request) {
-        return run(call -> call.send(request, reply -> reply));
+    /** @param key {@code null} for a request on the whole map */
+    <T> T send(byte[] key, Function<VxcMap, CompletionStage<T>> request) {
+        return run(call -> call.request(key, request).thenApply(reply -> () -> reply));
     }
 
     private <T> T query(Function<MapCall, CompletionStage<Supplier<T>>> operation) {
@@ -298,20 +298,14 @@ public final class SyncMap<K, V> extends AbstractMap<K, V> implements Concurrent
         }
     }
 
-    /** Waits for the operation, and meanwhile runs the steps that it leaves to the caller. */
     private <T> T run(Function<MapCall, CompletionStage<Supplier<T>>> operation) {
         if (node.isDispatcher()) {
             throw new IllegalStateException("the map " + name + " blocks and cannot be used on the dispatcher thread");
         }
-        BlockingQueue<Runnable> steps = new LinkedBlockingQueue<>();
-        MapCall call = new MapCall(access, name, values, classes.behindCaller(), steps::add);
+        MapCall call = new MapCall(access, name, values, classes.behindCaller());
         CompletableFuture<Supplier<T>> stage = Stages.unwrapped(operation.apply(call));
-        stage.whenComplete((reply, failure) -> steps.add(() -> { }));
         try {
-            while (!stage.isDone()) {
-                steps.take().run(); // ends by the call's own time limit
-            }
-            return call.withClasses(stage.get());
+            return call.withClasses(stage.get()); // ends by the call's own time limit
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new VertxException("interrupted while waiting for the map " + name, e);

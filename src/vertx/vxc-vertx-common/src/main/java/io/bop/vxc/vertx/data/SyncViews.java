@@ -219,7 +219,7 @@ final class SyncViews<K, V> {
                     throw new IllegalStateException("remove() must follow a call to next()");
                 }
                 byte[] key = last.key();
-                map.forWrite().send(stored -> stored.delete(key));
+                map.forWrite().send(key, stored -> stored.delete(key));
                 last = null;
             }
         };

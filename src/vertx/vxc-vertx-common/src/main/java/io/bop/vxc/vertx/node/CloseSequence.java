@@ -15,7 +15,7 @@ import java.util.function.Supplier;
  *   <li>Stop the singletons when the accepted requests are answered.
  *   <li>Wait until its consumers are {@linkplain Drain quiet}. Vert.x then stops the other verticles.
  *   <li>Release each leadership when its verticle has stopped, and remove the HA entry.
- *   <li>Leave, by closing the session.
+ *   <li>Leave, by closing the session behind all calls.
  * </ol>
  *
  * <p>Only the first and the last step wait for the cluster. In an outage, Vert.x continues without the response, but
@@ -107,13 +107,21 @@ final class CloseSequence {
             return silent ? CompletableFuture.completedFuture(null) : leave(true);
         }
         boolean exclusive = node.connectionState().isConnected() && (node.ha.isEnabled() || node.locks.areUsed());
-        return unlessSilent(() -> leave(true), 0).thenCompose(done -> {
+        return unlessSilent(this::leaveBehindCalls, 0).thenCompose(done -> {
+            if (node.isActive()) { // calls still wait for the silent cluster
+                leave(true);
+            }
             if (!left.isDone()) {
                 node.log().warn("the cluster has not confirmed that node " + node.id() + " has left; unless it"
                         + " responds soon, it treats the node as crashed");
             }
             return left.isDone() || !exclusive ? CompletableFuture.completedFuture(null) : delayExit();
         });
+    }
+
+    private CompletionStage<Void> leaveBehindCalls() {
+        return node.order.queue.isIdle() ? leave(true)
+                : node.order.queue.drained().thenComposeAsync(drained -> leave(true), node.dispatcher);
     }
 
     /** An exit before the leave would cause a failover. If the JVM is already exiting, only Vert.x can wait. */

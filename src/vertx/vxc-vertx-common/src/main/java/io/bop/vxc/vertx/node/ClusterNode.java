@@ -37,6 +37,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -86,6 +87,7 @@ public final class ClusterNode {
     private final UrgentStops urgentStops = new UrgentStops();
     private final Activity activity = new Activity();
     private final NearCaches nearCaches;
+    private final AtomicBoolean touchSupported = new AtomicBoolean();
     private volatile NodeInfo info;
 
     /**
@@ -437,6 +439,25 @@ public final class ClusterNode {
      */
     public Ordering orderOfData(long session) {
         return order.ofData(session);
+    }
+
+    /**
+     * Returns the queue in which calls wait for unfinished writes.
+     *
+     * @param type its class, which is internal and so cannot be part of this signature
+     * @hidden
+     */
+    public <Q> Q callQueue(Class<Q> type) {
+        return type.cast(order.queue);
+    }
+
+    /**
+     * Returns the record of whether the cluster is known to change a TTL in one request.
+     *
+     * @hidden
+     */
+    public AtomicBoolean touchSupported() {
+        return touchSupported;
     }
 
     /**

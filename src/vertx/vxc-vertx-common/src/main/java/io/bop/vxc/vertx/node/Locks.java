@@ -153,7 +153,7 @@ final class Locks {
     CompletionStage<Optional<HeldLock>> acquire(String name, long waitMs, VxcLock.OnDoubt onDoubt,
             CompletionStage<?> cancel, Consumer<HeldLock> holder) {
         Acquire acquire = new Acquire(name, waitMs, onDoubt, cancel, holder);
-        acquire.attempt(waitMs);
+        node.order.queue.acquire(name, () -> acquire.attempt(waitMs));
         return acquire.result;
     }
 

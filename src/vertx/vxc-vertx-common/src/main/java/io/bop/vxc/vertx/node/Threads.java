@@ -4,8 +4,10 @@ import java.security.AccessController;
 import java.security.PrivilegedAction;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
@@ -19,8 +21,13 @@ public final class Threads {
     private static final AtomicInteger COUNT = new AtomicInteger();
     private static final ScheduledThreadPoolExecutor TIMER =
             new ScheduledThreadPoolExecutor(1, task -> shared(() -> new Thread(task, name("timer"))));
+    /** Two at least, so that one slow task does not stop all others. */
+    private static final int COMPUTING_MAX = Math.max(2, Runtime.getRuntime().availableProcessors());
+    private static final ThreadPoolExecutor COMPUTING = new ThreadPoolExecutor(COMPUTING_MAX, COMPUTING_MAX, 1,
+            TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> shared(() -> new Thread(task, name("compute"))));
 
     static {
+        COMPUTING.allowCoreThreadTimeOut(true);
         TIMER.setKeepAliveTime(1, TimeUnit.SECONDS);
         TIMER.allowCoreThreadTimeOut(true);
         TIMER.setRemoveOnCancelPolicy(true);
@@ -52,6 +59,11 @@ public final class Threads {
 
     static void run(String what, Runnable task) {
         daemon(name(what), task).start();
+    }
+
+    /** Runs a task that may be slow, and that must not wait for a context or for a pool of the application. */
+    public static void compute(Runnable task) {
+        COMPUTING.execute(task);
     }
 
     /** Runs a short task after the delay. Unlike a Vert.x timer, it does not depend on an event loop. */

@@ -70,7 +70,7 @@ public abstract class EntryChanges extends NearCacheScenario {
     }
 
     @Test
-    void aChangeOfTheTtlIsAnUpdateAndAnExpiryHasTheOldValue() {
+    void aChangeOfTheTtlIsNotReportedAndAnExpiryHasTheOldValue() {
         SharedMap<Object, Object> brief = map(node, "brief");
         of(brief.watchEntries(true, into(changes)));
         of(brief.put("k", 1, Wait.NEVER_MS));
@@ -79,8 +79,7 @@ public abstract class EntryChanges extends NearCacheScenario {
         of(brief.put("k", 2)); // with the default TTL
         Wait.until("it expires", () -> of(brief.get("k")) == null);
         of(brief.put("k", 3, Wait.NEVER_MS));
-        await(changes, "ADDED k null 1", "UPDATED k 1 1", "UPDATED k 1 1", "UPDATED k 1 2", "EXPIRED k 2 null",
-                "ADDED k null 3");
+        await(changes, "ADDED k null 1", "UPDATED k 1 2", "EXPIRED k 2 null", "ADDED k null 3");
     }
 
     @Test

@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bop.vxc.Limits;
 import io.bop.vxc.VxcMap;
+import io.bop.vxc.vertx.impl.CallQueue;
+import io.bop.vxc.vertx.impl.Turn;
 import io.bop.vxc.vertx.node.ClusterManagerBase;
 import io.bop.vxc.vertx.node.ClusterNode;
 import io.bop.vxc.vertx.node.Contexts;
@@ -15,6 +17,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * The requests to the map of sessions and to that of their {@linkplain Lineage former ids}. They complete on the
@@ -29,6 +32,7 @@ public final class SessionMap {
     final String name;
     final String formerName;
     private final ClusterNode node;
+    private final CallQueue queue;
     private final AtomicLong warnedNs = new AtomicLong(System.nanoTime() - WARNING_INTERVAL_NS);
 
     public SessionMap(Vertx vertx, String name) {
@@ -43,14 +47,59 @@ public final class SessionMap {
                     ? "has another cluster manager: use ClusteredSessionStore"
                     : "is not clustered: create it with buildClustered, or use LocalSessionStore"), e);
         }
+        queue = node.callQueue(CallQueue.class);
     }
 
     public Future<Void> clear() {
-        return send(name, VxcMap::clear).mapEmpty();
+        return inTurn(Turn.Kind.WRITE, null, () -> send(name, VxcMap::clear)).mapEmpty();
     }
 
     public Future<Integer> size() {
-        return send(name, VxcMap::size).map(size -> (int) Math.min(size, Integer.MAX_VALUE));
+        return inTurn(Turn.Kind.READ, null, () -> send(name, VxcMap::size))
+                .map(size -> (int) Math.min(size, Integer.MAX_VALUE));
+    }
+
+    /**
+     * Begins an operation that later calls need not wait for, behind the caller's unfinished writes.
+     *
+     * @param id {@code null} for an operation on all sessions
+     */
+    <T> Future<T> inTurn(Turn.Kind kind, String id, Supplier<Future<T>> operation) {
+        if (queue.isIdle()) {
+            return operation.get();
+        }
+        Turn turn = queue.enter(new Turn(kind, node.orderOfData(0)).on(name, id == null ? null : key(id)));
+        return whenDue(turn, () -> {
+            try {
+                return operation.get();
+            } finally {
+                turn.end();
+            }
+        });
+    }
+
+    /**
+     * Queues a write now, so that the caller's later calls on these ids wait until it has finished.
+     *
+     * @param otherId a second id that it writes, or {@code null}
+     * @return begins the write, and must be called once
+     */
+    Supplier<Future<Void>> series(String id, String otherId, Supplier<Future<Void>> operation) {
+        Turn turn = queue.enter(new Turn(Turn.Kind.SERIES_ON_CONTEXT, node.orderOfData(0))
+                .on(name, key(id)).on(name, otherId == null ? null : key(otherId)));
+        return () -> whenDue(turn, operation);
+    }
+
+    /** Runs the operation on the caller's context, and ends the turn at the latest with its outcome. */
+    private <T> Future<T> whenDue(Turn turn, Supplier<Future<T>> operation) {
+        try {
+            Future<T> result = turn.isDue() ? operation.get()
+                    : Contexts.future(node.vertx(), turn.due()).compose(due -> operation.get());
+            return result.andThen(outcome -> turn.end());
+        } catch (RuntimeException | Error e) {
+            turn.end();
+            throw e;
+        }
     }
 
     /** Returns the entry as a running request sees it, or null. */

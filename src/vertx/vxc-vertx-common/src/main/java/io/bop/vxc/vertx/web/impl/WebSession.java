@@ -25,6 +25,8 @@ final class WebSession extends AbstractSession {
     volatile Throwable doubt;
     /** The id at the last destroy(). Values that are added afterwards form a session that inherits nothing. */
     volatile String destroyedId;
+    /** The old id whose removal this copy has queued, or null. Guarded by this. */
+    String removedId;
     /** Whether the base is known to be gone. */
     volatile boolean lost;
     /** The new id for which this copy has removed the base's id, and the entry that it found there; null if none. */

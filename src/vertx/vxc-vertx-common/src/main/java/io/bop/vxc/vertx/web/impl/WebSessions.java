@@ -6,10 +6,12 @@ import static io.vertx.core.Future.succeededFuture;
 
 import io.bop.vxc.VxcError;
 import io.bop.vxc.VxcException;
+import io.bop.vxc.vertx.impl.Turn;
 import io.bop.vxc.vertx.node.Contexts;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.ext.web.Session;
+import java.util.function.Supplier;
 
 /**
  * Reads and writes sessions with optimistic concurrency control. Every write to an existing id is conditional on the
@@ -41,22 +43,37 @@ public final class WebSessions {
     }
 
     public Future<Session> get(String id) {
-        return reader.get(id);
+        return map.inTurn(Turn.Kind.READ, id, () -> reader.get(id));
     }
 
     /** SessionHandler calls this for a logout, and with the old id before it stores a regenerated session. */
     public Future<Void> delete(String id) {
         WebSession session = owners.find(id);
         if (session == null) {
-            return lineage.delete(id);
+            return map.series(id, null, () -> lineage.delete(id)).get();
         }
         String newId = session.id();
         if (session.isDestroyed() || id.equals(session.destroyedId)) {
-            return session.enqueue(
+            return enqueue(session, id,
                     () -> lineage.delete(id).compose(deleted -> lineage.deleteDescendants(id, newId, entry -> true)));
         }
-        return session.enqueue(
+        return enqueue(session, id,
                 () -> session.base != null && session.base.id.equals(id) ? retire(session, newId) : lineage.delete(id));
+    }
+
+    /**
+     * Runs a write behind the earlier ones of this copy, and those of the caller on its ids. The first write after a
+     * regeneration removes the old id. The next one must not wait for that id, whose logout may be waiting for it.
+     */
+    private Future<Void> enqueue(WebSession session, String id, Supplier<Future<Void>> operation) {
+        synchronized (session) {
+            SessionEntry base = session.base;
+            String oldId = base == null || base.id.equals(id) || base.id.equals(session.removedId) ? null : base.id;
+            if (base != null && !base.id.equals(session.id())) {
+                session.removedId = base.id;
+            }
+            return session.enqueue(map.series(id, oldId, operation));
+        }
     }
 
     /** Stores the values that the session has now, after its earlier puts have completed. */
@@ -78,7 +95,7 @@ public final class WebSessions {
                 byte[] data = session.encode();
                 TrackedValues.Usage usage = session.usage.copy();
                 session.refreshDue.set(false);
-                return session.enqueue(() -> store(session, id, data, usage));
+                return enqueue(session, id, () -> store(session, id, data, usage));
             } catch (RuntimeException e) {
                 return failedFuture(e);
             }
