@@ -23,7 +23,7 @@ foreach(line IN LISTS lines)
         set(options TIER packaging) # both managers share this code, which the gate tests with Vert.x 5
     endif()
     if(part MATCHES "^callers")
-        set(options TIER full ENV VXC_JAVA_ALL_CALLERS=1)
+        set(options TIER full ENV VXC_JAVA_CALLERS=.+)
     elseif(module MATCHES "^example-quarkus")
         set(options TIER packaging SERIAL)
     elseif(name MATCHES "^java[.]vxc-junit5.*[.]portable$")

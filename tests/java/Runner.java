@@ -80,6 +80,13 @@ public final class Runner implements TestExecutionListener {
     }
 
     @Override
+    public void executionStarted(TestIdentifier test) {
+        if (test.getUniqueIdObject().getLastSegment().getType().equals("class-template-invocation")) {
+            output.println("# " + className + " " + test.getDisplayName()); // the names of its cases lack the arguments
+        }
+    }
+
+    @Override
     public void executionSkipped(TestIdentifier test, String reason) {
         report(false, name(test) + " was skipped: " + reason);
     }

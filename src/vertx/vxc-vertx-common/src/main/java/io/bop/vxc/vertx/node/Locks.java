@@ -21,8 +21,8 @@ import java.util.function.Consumer;
 /** Acquires the locks and leaderships of a node in its session, so that they end with its membership. Thread-safe. */
 final class Locks {
     /**
-     * Milliseconds for which an undeployment waits until a grant has reached its waiter. It takes that long only if the
-     * critical section has begun and occupies the context.
+     * Milliseconds for which an undeployment waits until the outcome of an acquire has reached its waiter. It takes
+     * that long only if the verticle's code occupies the context.
      */
     private static final long RECEIVE_MS_MAX = 1000;
 
@@ -53,7 +53,7 @@ final class Locks {
         private final CompletableFuture<Lock> result = new CompletableFuture<>();
         /** Either the caller receives the outcome, or its verticle stops first. */
         private final AtomicBoolean decided = new AtomicBoolean();
-        /** Completes when a waiter has had its turn after the outcome, or will get none. */
+        /** Completes when a waiter has had its turn after the outcome. */
         private final CompletableFuture<Void> received = new CompletableFuture<>();
         private final CompletableFuture<Void> canceled = new CompletableFuture<>();
         private final CompletableFuture<Void> revoked = new CompletableFuture<>();
@@ -118,10 +118,14 @@ final class Locks {
         private void deliver(Lock lock, Throwable failure) {
             Contexts.run(context, () -> {
                 if (decided.compareAndSet(false, true)) {
-                    Stages.complete(result, lock, failure);
-                    Contexts.run(ownerContext, () -> received.complete(null)); // Vert.x resumes a waiter first
+                    complete(lock, failure);
                 }
             });
+        }
+
+        private void complete(Lock lock, Throwable failure) {
+            Stages.complete(result, lock, failure);
+            Contexts.run(ownerContext, () -> received.complete(null)); // Vert.x resumes a waiter first
         }
 
         /** Vert.x interrupts the verticle's code after this stage, so nobody may be left to release a later grant. */
@@ -135,8 +139,7 @@ final class Locks {
             if (decided.compareAndSet(false, true)) {
                 owner.canceled(name);
                 canceled.complete(null);
-                received.complete(null);
-                Contexts.run(context, () -> result.completeExceptionally(VxcException.failed(VxcError.ECANCELED,
+                Contexts.run(context, () -> complete(null, VxcException.failed(VxcError.ECANCELED,
                         "cannot acquire lock " + name + ": the application or the cluster manager has stopped the"
                                 + " calling verticle")));
             }

@@ -56,14 +56,16 @@ final class Caller implements Executor, AutoCloseable {
                     .collect(Collectors.toList());
         }
 
-        /** For a scenario that needs a cluster for each kind: all if VXC_JAVA_ALL_CALLERS is set, otherwise one. */
+        /** For a scenario that needs a cluster for each kind: those that match VXC_JAVA_CALLERS, by default one. */
         static List<Kind> selected() {
-            return all().subList(0, System.getenv("VXC_JAVA_ALL_CALLERS") == null ? 1 : all().size());
+            String pattern = System.getenv().getOrDefault("VXC_JAVA_CALLERS", EVENT_LOOP.name());
+            return all().stream().filter(kind -> kind.name().matches(pattern)).collect(Collectors.toList());
         }
 
-        /** The same, but only those that the manager can stop. */
+        /** The same, but only verticles that the manager can stop, and whose context still runs tasks afterward. */
         static List<Kind> selectedOfNode() {
-            return selected().stream().filter(kind -> kind.home == Home.NODE).collect(Collectors.toList());
+            return selected().stream().filter(kind -> kind.home == Home.NODE && kind != WORKER_WITH_OWN_POOL)
+                    .collect(Collectors.toList());
         }
 
         DeploymentOptions options() {

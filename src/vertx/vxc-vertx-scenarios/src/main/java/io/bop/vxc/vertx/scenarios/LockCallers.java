@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bop.vxc.VxcClient;
+import io.bop.vxc.VxcError;
+import io.bop.vxc.VxcException;
 import io.bop.vxc.testing.Settings;
 import io.bop.vxc.testing.Vxcd;
 import io.bop.vxc.testing.Wait;
@@ -186,12 +188,18 @@ public abstract class LockCallers extends Scenario {
     void anUndeployedWaiterLeavesTheQueue() {
         start(kind -> kind.home != Home.NONE);
         check(caller -> of(node.locking(caller.toString(), 0)));
+        Map<Caller, Future<?>> waits = each(caller -> caller.call(
+                () -> lock(caller).onFailure(failure -> lock(caller)))); // as a retry does
         callers.forEach(caller -> caller.execute(caller.kind.canWait() ? () -> lockInALoop(caller, () -> { })
-                : () -> lock(caller).onFailure(failure -> lock(caller))));
-        awaitHoldersAndWaiters(2);
+                : () -> lock(caller)));
+        awaitHoldersAndWaiters(3);
 
         check(Caller::undeploy);
 
+        check(caller -> {
+            Wait.until("the acquire fails", waits.get(caller)::failed); // a handler would need the ended context
+            assertEquals(VxcError.ECANCELED, ((VxcException) waits.get(caller).cause()).error());
+        });
         awaitHoldersAndWaiters(1);
     }
 
