@@ -302,7 +302,8 @@ static bool is_large_map_with_ttls(const struct vxc_fsm *fsm, uint64_t id,
                                    const struct vxc_object_header *header)
 {
     return vxc_object_may_have_ttls(fsm, id, header) &&
-           (header->count > SMALL_MAP_ROWS || VXC_PLANTED(small_map_awaits_count));
+           (header->count > SMALL_MAP_ROWS || header->bytes > VXC_BYTES_PER_STEP ||
+            VXC_PLANTED(small_map_awaits_count));
 }
 
 /* MAP_CREATE needs it because a transaction looks up the size before running the operation. */

@@ -296,6 +296,24 @@ static void a_scan_passes_a_few_large_expired_rows_over_several_turns(void **sta
     bulk_close(&b);
 }
 
+/* Without the count of expired entries, a small map is scanned for them. */
+static void the_size_of_a_map_with_a_few_large_values_does_not_read_them(void **state)
+{
+    struct bulk b;
+
+    (void)state;
+    open_large_map(&b, N / 2 - 1);
+    for (unsigned i = 0; i < N;
+         i++) { /* these expire first, and keep the others from being removed */
+        bulk_put(&b, "other", bulk_name(&b, "", i), 1);
+    }
+    bulk_apply(&b);
+    b.f.stamp_ms += 2 * BULK_SHORT_TTL_MS;
+    bulk_apply(&b);
+    assert_int_equal(read_all_pages(&b, &(struct read_case)CASE(MAP_SIZE, "map")), 1);
+    bulk_close(&b);
+}
+
 /* The store has them until the next commit. */
 static void a_scan_does_not_read_large_deleted_rows(void **state)
 {
@@ -360,6 +378,7 @@ int main(void)
         cmocka_unit_test(reads_of_large_rows_are_bounded_and_complete),
         cmocka_unit_test(reads_beside_large_marked_rows_are_bounded),
         cmocka_unit_test(a_scan_passes_a_few_large_expired_rows_over_several_turns),
+        cmocka_unit_test(the_size_of_a_map_with_a_few_large_values_does_not_read_them),
         cmocka_unit_test(a_scan_does_not_read_large_deleted_rows),
         cmocka_unit_test(a_transaction_reads_large_values_over_several_turns),
     };
