@@ -24,8 +24,7 @@ audited() {
     exits 5 vxc -n shop map put m b v
     says 'namespace "shop" uses 140 of its limit of 100 bytes'
     [[ ${errors:?} != *disk* ]]
-    exits 5 vxc -n shop lock run l -- true
-    says 'namespace "shop" uses 140'
+    exits 0 vxc -n shop lock run l -- true # what a session owns has headroom
     exits 0 vxc -n shop map put m a 1
     exits 0 vxc limit set namespace-bytes shop 197
     exits 0 vxc -n shop map put m b v
