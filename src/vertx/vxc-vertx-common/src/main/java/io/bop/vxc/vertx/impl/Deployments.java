@@ -18,7 +18,7 @@ public interface Deployments {
     /** Whether this thread is undeploying a {@linkplain #all started} verticle on request, and not as an orphan. */
     boolean isInUndeployCall();
 
-    /** Whether Vert.x has yet to interrupt the code of a verticle whose {@linkplain #onUndeploy hooks} it has called. */
+    /** Whether Vert.x has yet to interrupt a verticle whose {@linkplain #onUndeploy hooks} it has called. */
     boolean isClosing(Context undeployed);
 
     /** Returns the context of which this one is a duplicate, such as that of a request, or otherwise itself. */

@@ -28,7 +28,9 @@ import io.vertx.core.shareddata.SharedData;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -95,7 +97,7 @@ public abstract class Backlogs extends Scenario {
     List<DynamicTest> coordinationPassesABacklog() {
         Node other = join(config(server.endpoint()).put("onlyGivenEndpoints", true));
         List<DynamicTest> tests = new ArrayList<>();
-        for (Caller.Kind kind : Caller.Kind.all()) {
+        for (Caller.Kind kind : kinds()) {
             Caller caller = closing(new Caller(kind, node));
             FencedLock lock = caller.await(() -> node.locking(kind.name(), Wait.NEVER_MS));
             other.consume(kind.name());
@@ -196,7 +198,7 @@ public abstract class Backlogs extends Scenario {
         Executor blocking = task -> holder.executeBlocking(Executors.callable(task));
         Executor newThread = task -> new Thread(task).start();
         List<DynamicTest> tests = new ArrayList<>();
-        for (Caller.Kind kind : Caller.Kind.all()) {
+        for (Caller.Kind kind : kinds()) {
             Caller caller = closing(new Caller(kind, node));
             Executor callback = task -> caller.execute(
                     () -> node.vertx.sharedData().getCounter("any").onComplete(counter -> task.run()));
@@ -274,6 +276,13 @@ public abstract class Backlogs extends Scenario {
     }
 
     // ---- support ----
+
+    /** A plain thread has lanes of its own, so it is always included. */
+    private static Set<Caller.Kind> kinds() {
+        Set<Caller.Kind> kinds = EnumSet.of(Caller.Kind.PLAIN_THREAD);
+        kinds.addAll(Caller.Kind.selected());
+        return kinds;
+    }
 
     /** @param test takes a name for its lock, address or map */
     private DynamicTest passing(String description, Consumer<String> test) {

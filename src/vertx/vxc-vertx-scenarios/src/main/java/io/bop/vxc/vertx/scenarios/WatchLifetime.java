@@ -17,7 +17,6 @@ import io.vertx.core.Context;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.core.ThreadingModel;
 import io.vertx.core.Verticle;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
@@ -101,12 +100,8 @@ public abstract class WatchLifetime extends Scenario {
     @Test
     void aMapWatchKeepsItsOrderAndThreadingModel() {
         start(new VertxOptions());
-        assertOutlives(new DeploymentOptions());
-        assertOutlives(new DeploymentOptions().setThreadingModel(ThreadingModel.WORKER));
-        assertOutlives(new DeploymentOptions().setThreadingModel(ThreadingModel.WORKER).setWorkerPoolName("own"));
-        if (Double.parseDouble(System.getProperty("java.specification.version")) >= 21) {
-            assertOutlives(new DeploymentOptions().setThreadingModel(ThreadingModel.VIRTUAL_THREAD));
-        }
+        Caller.Kind.all().stream().filter(kind -> kind.home == Caller.Home.NODE && !kind.executesBlocking)
+                .forEach(kind -> assertOutlives(kind.options()));
     }
 
     @Test
