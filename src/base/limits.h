@@ -468,8 +468,8 @@ constexpr unsigned VXC_TENANT_LIMITS_MAX = 3u * VXC_USERS_MAX;
 constexpr unsigned VXC_LIMITED_NAME_SIZE_MAX = VXC_USER_SIZE_MAX;
 /* Bytes that an item counts beyond its data: about what a row adds. Part of state format 3. */
 constexpr int VXC_USAGE_ITEM_BYTES = 64;
-/* Bytes by which session state may exceed a namespace's limit, or this fraction of the limit if that
- * is more: enough to start instances with 100,000 registrations. Part of state format 8. */
+/* Bytes by which session state may exceed a namespace's limit, or this fraction of the limit if
+ * that is more: enough for instances with 100,000 registrations. Part of state format 8. */
 constexpr uint64_t VXC_USAGE_HEADROOM_BYTES_MIN = 16ull * VXC_MIB;
 constexpr unsigned VXC_USAGE_HEADROOM_DIVISOR = 8;
 /* Tenant limits per resource that the metrics show, fullest first; caps the number of time

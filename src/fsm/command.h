@@ -108,8 +108,8 @@ struct vxc_command {
 };
 
 /* Each Vert.x node with high availability keeps an entry in this map, and counts toward no quorum
- * without it. The entry is removed when the node leaves or is failed over, so quotas and limits treat
- * it as session state. */
+ * without it. The entry is removed when the node leaves or is failed over, so quotas and limits
+ * treat it as session state. */
 static inline bool vxc_command_puts_ha_entry(const struct vxc_command *command)
 {
     return command->op == VXC_OP_MAP_PUT &&

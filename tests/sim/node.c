@@ -591,8 +591,8 @@ static void options_of(void *data, uint64_t id, const char **site, uint32_t *exp
 }
 
 /* A cluster of the data workload usually begins in an old format, as if an earlier release had
- * founded it, and may migrate only after up to 3 s. Until then it must serve nothing, unless that is
- * the format of the last release, which every fifth seed has. */
+ * founded it, and may migrate only after up to 3 s. Until then it must serve nothing, unless that
+ * is the format of the last release, which every fifth seed has. */
 static unsigned member_format(void *data, uint64_t id)
 {
     const struct world *world = ((const struct node *)data)->world;

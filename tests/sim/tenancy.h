@@ -3,7 +3,7 @@
  *
  * The primary keeps changing the limit of the client's namespace, also to less than its usage. It
  * creates a user that may write only the objects whose names start with TENANCY_PREFIX, and the
- * client becomes that user once it exists. The model (history.h) checks each result of the limit. */
+ * client becomes that user once it exists. The model (history.h) checks each limited write. */
 #ifndef VXC_TESTS_SIM_TENANCY_H
 #define VXC_TESTS_SIM_TENANCY_H
 

@@ -41,7 +41,7 @@ enum vxc_mark_flags : uint8_t {
     VXC_MARK_NODE_ENTRY = 4, /* REGISTRATIONS: also the session's node entry */
 };
 
-/* The primary reclaims the marks of the first queue that has any, in turn. This is not replicated. */
+/* The primary reclaims the marks of the first queue that has any, in turn. Not replicated. */
 enum vxc_mark_queue : uint8_t {
     VXC_MARKS_WITH_LOCKS, /* sessions that may still hold locks */
     VXC_MARKS_AWAITED,    /* clients wait for their events or their space */

@@ -3,7 +3,8 @@
  *
  * The write has had no effect so far. It removes marked rows of the namespace itself, oldest mark
  * first, and is then executed again. If a bounded number of rows does not free enough, it is
- * answered with VXC_EBUSY, which the session does not cache, so that the client retries it in order.
+ * answered with VXC_EBUSY, which the session does not cache, so that the client retries it in
+ * order.
  */
 #ifndef VXC_FSM_TENANTS_SHORTFALL_H
 #define VXC_FSM_TENANTS_SHORTFALL_H
@@ -31,8 +32,8 @@ struct vxc_shortfall {
 /* The text of that VXC_EBUSY, which is recognized by its pointer. */
 extern const char vxc_text_removal_pending[];
 
-/* Returns the error for a growth that does not fit, and sets its *text: VXC_EBUSY if marked rows may
- * free enough, and otherwise VXC_ELIMIT. */
+/* Returns the error for a growth that does not fit, and sets its *text: VXC_EBUSY if marked rows
+ * may free enough, and otherwise VXC_ELIMIT. */
 [[nodiscard]] int vxc_shortfall_refuse(struct vxc_fsm *fsm, struct vxc_usage_growth growth,
                                        const char **text);
 

@@ -120,7 +120,7 @@ struct vxc_slice model_intern(struct model *m, struct vxc_slice bytes);
 /* Takes the next command off a nested list. */
 bool model_nested_next(struct vxc_slice *rest, uint64_t space, struct vxc_command *c);
 
-/* ---- commands (model.c, model_lock.c, model_registration.c, model_cluster.c, model_limit.c) ---- */
+/* ---- commands (model.c and the files that are named after their objects) ---- */
 
 bool model_has_bad_ttl(const struct model *m, const struct vxc_command *c);
 /* False when it is none of maps, sets, multimaps and counters. */
