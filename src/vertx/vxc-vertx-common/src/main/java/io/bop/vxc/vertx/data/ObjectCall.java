@@ -7,6 +7,7 @@ import io.bop.vxc.VxcClient;
 import io.bop.vxc.vertx.impl.Turn;
 import io.bop.vxc.vertx.node.Contexts;
 import io.bop.vxc.vertx.node.Stages;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.streams.ReadStream;
 import java.util.concurrent.CompletionStage;
@@ -117,7 +118,7 @@ class ObjectCall<H extends DataHandle<H>> {
 
     /** The future also fails with what the operation throws. */
     <T> Future<T> run(Supplier<CompletionStage<Supplier<T>>> operation) {
-        return Contexts.future(access.node.vertx(), Stages.of(operation), this::withClasses);
+        return Contexts.future(access.node, Stages.of(operation), this::withClasses);
     }
 
     <T, R> Future<R> run(Function<H, CompletionStage<T>> request, Function<T, R> decode) {
@@ -131,7 +132,9 @@ class ObjectCall<H extends DataHandle<H>> {
 
     /** @param scan requests the page at a cursor; {@code null} is the first */
     <T> ReadStream<T> stream(BiFunction<H, byte[], CompletionStage<Page>> scan, Function<Entry, T> decode) {
-        return new ScanStream<>(access.node.vertx().getOrCreateContext(),
+        Context context = access.node.vertx().getOrCreateContext();
+        Contexts.continueOn(access.node, context);
+        return new ScanStream<>(context,
                 cursor -> request(null, to -> scan.apply(to, cursor)), row -> withClasses(() -> decode.apply(row)));
     }
 }

@@ -89,7 +89,8 @@ public final class SharedCounter implements Counter {
     }
 
     private <T> Future<T> call(DataAccess via, Function<VxcCounter, CompletionStage<T>> call) {
-        return Contexts.future(node.vertx(),
-                via.inTurn(via.kind(), turn -> turn, turn -> via.send(turn, client -> client.counter(name), call)));
+        return Contexts.future(node,
+                via.inTurn(via.kind(), turn -> turn, turn -> via.send(turn, client -> client.counter(name), call)),
+                result -> result);
     }
 }

@@ -21,6 +21,7 @@ import io.bop.vxc.vertx.scenarios.Caller.Home;
 import io.bop.vxc.vertx.scenarios.Caller.Kind;
 import io.vertx.core.Future;
 import io.vertx.core.ThreadingModel;
+import io.vertx.core.shareddata.AsyncMap;
 import io.vertx.core.shareddata.Counter;
 import java.util.List;
 import java.util.Map;
@@ -71,6 +72,7 @@ public abstract class LockCallers extends Scenario {
     @Test
     void aFormerHolderCannotWriteInTheNextSessionUntilItReleases() {
         start(kind -> true);
+        AsyncMap<String, String> map = of(node.vertx.sharedData().getAsyncMap("m"));
         List<Caller> bystanders = create(kind -> true, Runnable::run);
         Map<Caller, FencedLock> locks = each(caller -> caller.await(() -> lock(caller)));
 
@@ -79,6 +81,8 @@ public abstract class LockCallers extends Scenario {
         check(caller -> {
             failure(caller.call(counter::incrementAndGet), 0, "ESESSION");
             failure(caller.call(() -> node.adding("count")), 0, "ESESSION"); // in a callback
+            failure(caller.call(() -> counter.get().compose(counter::addAndGet)), 0, "ESESSION");
+            failure(caller.call(() -> map.get("k").compose(old -> map.put("k", "v"))), 0, "ESESSION");
         });
         bystanders.forEach(bystander -> bystander.await(counter::incrementAndGet));
         check(caller -> {
