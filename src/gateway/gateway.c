@@ -154,7 +154,10 @@ static void on_write(struct vxc_caller *caller, const struct vxc_frame *frame,
     }
     rv = vxc_audit_request(r, m);
     rv = rv != 0 ? rv : vxc_route_to_command(m, &g->scratch, &command, &text);
-    rv = rv != 0 ? rv : vxc_route_check_format(&command, vxc_fsm_format(g->options.fsm), &text);
+    /* A new primary may still have to apply a migration, and refuses every write as busy. */
+    if (rv == 0 && vxc_replica_is_ready(g->options.replica)) {
+        rv = vxc_route_check_format(&command, vxc_fsm_format(g->options.fsm), &text);
+    }
     if (rv == 0 && m->kind == VXC_KIND_TRANSACTION) {
         struct vxc_buffer kinds = {0};
         rv = vxc_route_transaction_kinds(m, &kinds);

@@ -133,6 +133,11 @@ static void an_operation_of_a_later_format_is_refused_and_holds_back_no_write(vo
     w = *state;
     touch.map_touch = (struct vxc_msg_map_touch){.map = text("m"), .key = text("k"), .ttl_ms = 9};
     (void)open_session(w, &c, ORDER);
+    w->replica.ready = false; /* its log may hold the migration */
+    w->replica.propose_code = VXC_EBUSY;
+    client_expect_error(&c, client_send_with_floor(&c, 1, 0, &touch), VXC_EBUSY, "busy");
+    w->replica.ready = true;
+    w->replica.propose_code = 0;
     id = client_send_with_floor(&c, 1, 0, &touch);
     assert_int_equal(w->replica.proposal_count, 0);
     client_expect_error(&c, id, VXC_EUNSUPPORTED, "newer state format");
