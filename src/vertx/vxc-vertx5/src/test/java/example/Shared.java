@@ -61,7 +61,7 @@ public final class Shared {
             SharedMap<String, String> prices = SharedMap.of(map);
             return prices.watch(change -> news.accept(change.type() + " " + change.key() + " " + change.value()))
                     .compose(watch -> prices.put("tea", "3.20").map(watch))
-                    .compose(watch -> prices.setTtl("tea", 60_000).map(watch)); // the value is unchanged
+                    .compose(watch -> prices.setTtl("tea", 100).map(watch)); // only the expiry is reported
         });
     }
 }

@@ -127,7 +127,7 @@ class ExamplesIT {
             Wait.until("both are told", () -> news.size() == 2);
             return of(watch.close());
         });
-        assertEquals(Arrays.asList("PUT tea 3.20", "PUT tea 3.20"), news);
+        assertEquals(Arrays.asList("PUT tea 3.20", "EXPIRED tea null"), news);
     }
 
     @Test
