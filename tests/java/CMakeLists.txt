@@ -15,7 +15,7 @@ foreach(line IN LISTS lines)
     if(name MATCHES "portable|junit5|example")
         set(options TIER full)
         set(fixtures build.embedded)
-    elseif(module STREQUAL "vxc-vertx4" OR part MATCHES "^(oldest.*|previous|pauses|suites-(bus|ha|web))$")
+    elseif(module STREQUAL "vxc-vertx4" OR part MATCHES "^(oldest.*|previous|pauses|map-contract|suites-(bus|ha|web))$")
         set(options TIER full)
     endif()
     if(module STREQUAL "vxc-vertx4"
