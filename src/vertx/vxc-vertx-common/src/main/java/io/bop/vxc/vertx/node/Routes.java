@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
  * both kinds, this class chooses the consumer of each send.
  *
  * <p>The oldest supported Vert.x releases select the nodes only after an interceptor has returned, when another thread
- * may have switched the list back. There, a published message switches it for good. Thread-safe.
+ * may have switched the list back. There, a published message switches it permanently. Thread-safe.
  */
 final class Routes {
     private final Vertx vertx;
