@@ -57,6 +57,7 @@ public class SharedWatch {
         this.node = node;
         this.handler = handler;
         context = node.vertx().getOrCreateContext();
+        Contexts.continueOn(node, context);
     }
 
     /**

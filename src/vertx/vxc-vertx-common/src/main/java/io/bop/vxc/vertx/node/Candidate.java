@@ -59,6 +59,7 @@ public final class Candidate {
         this.deploy = deploy;
         context = node.vertx().getOrCreateContext();
         owner = Contexts.ofOwner(node, context);
+        Contexts.continueOn(node, context);
         holder = node.order.ofLeader();
     }
 

@@ -31,6 +31,7 @@ final class LeaderWatch {
         this.election = election;
         this.handler = handler;
         Context caller = node.vertx().getOrCreateContext();
+        Contexts.continueOn(node, caller);
         context = task -> Contexts.run(caller, task);
     }
 

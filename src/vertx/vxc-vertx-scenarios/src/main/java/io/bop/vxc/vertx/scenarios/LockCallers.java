@@ -207,6 +207,20 @@ public abstract class LockCallers extends Scenario {
         awaitHoldersAndWaiters(1);
     }
 
+    @Test
+    void anAcquireInAWatchHandlerEndsWithItsVerticle() {
+        start(kind -> kind.home != Home.NONE);
+        SharedMap<String, String> map = of(node.vertx.sharedData().<String, String>getAsyncMap("m").map(SharedMap::of));
+        check(caller -> of(node.locking(caller.toString(), 0)));
+        check(caller -> caller.await(() -> map.watchEntries(false, change -> lock(caller))));
+        of(map.put("k", "v"));
+        awaitHoldersAndWaiters(2);
+
+        check(Caller::undeploy);
+
+        awaitHoldersAndWaiters(1);
+    }
+
     /** The undeployment can come between the grant and the waiter, or between the release and the next acquire. */
     @Test
     void anUndeployedLoopOrphansNoLock() {
