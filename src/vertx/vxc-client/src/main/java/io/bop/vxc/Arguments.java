@@ -56,7 +56,7 @@ final class Arguments {
     static long ttl(long ttlMs) {
         if (ttlMs <= 0) {
             throw new IllegalArgumentException("invalid TTL of " + ttlMs + " ms: it must be positive; omit it for an"
-                    + " entry that never expires");
+                    + " entry that never expires, or call removeTtl instead of setTtl");
         }
         return ttlMs;
     }
