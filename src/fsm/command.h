@@ -40,6 +40,7 @@ enum vxc_command_flags : uint64_t {
     VXC_COMMAND_WITHDRAW_IF_HOLDER = 8, /* like WITHDRAW, if the session holds a lock */
     VXC_COMMAND_TRANSIENT = 16,         /* a newly created object is destroyed once empty */
     VXC_COMMAND_ALL_NAMESPACES = 32,    /* LOCK_SEARCH and NAMESPACE_USAGE ignore namespace_id */
+    VXC_COMMAND_CLOSE_MARKER = 64,      /* NODE_SET_INFO by the primary; see node_registry.c */
 };
 
 /* Special TTL: the map entry keeps its expiry time. */

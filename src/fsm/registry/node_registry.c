@@ -49,7 +49,7 @@ constexpr unsigned NODE_LIST_SIZE_MAX = 8u * VXC_MIB;
 static_assert(NODE_VIEW_SIZE_MAX + NODE_INFO_SIZE_MAX < VXC_VALUE_SIZE_MAX,
               "a membership event fits a frame");
 
-enum { NODE_HAS_INFO = 1, CLOSE_MARKER_SIZE = 1, EPOCH_KEY_SIZE = 8 + 1 };
+enum { NODE_HAS_INFO = 1, EPOCH_KEY_SIZE = 8 + 1 };
 
 struct node_row {
     struct vxc_row_key key;
@@ -159,10 +159,11 @@ int64_t vxc_node_row_usage(struct vxc_fsm *fsm, uint64_t namespace_id, struct vx
 
 /* Adds `growth` to the usage of the namespace. False, with *result set, when it does not fit. The
  * primary's close marker always fits, because other nodes must stop sending to this one. */
-static bool charge_usage(struct vxc_fsm *fsm, uint64_t namespace_id, int64_t growth,
-                         struct vxc_result *result)
+static bool charge_usage(struct vxc_fsm *fsm, const struct vxc_command *command,
+                         uint64_t namespace_id, int64_t growth, struct vxc_result *result)
 {
-    const bool is_exempt = growth == CLOSE_MARKER_SIZE && fsm->format >= VXC_FORMAT_HEADROOM;
+    const bool is_exempt =
+        (command->flags & VXC_COMMAND_CLOSE_MARKER) != 0 && fsm->format >= VXC_FORMAT_HEADROOM;
 
     if (!is_exempt &&
         !vxc_usage_check_growth(fsm, vxc_session_growth(namespace_id, growth), result)) {
@@ -482,7 +483,7 @@ static void apply_join(struct vxc_fsm *fsm, const struct vxc_command *command,
         result->found = true;
     } else if (vxc_slice_equal(row.node_id, command->key)) {
         if (command->value.size != 0 &&
-            !charge_usage(fsm, command->namespace_id,
+            !charge_usage(fsm, command, command->namespace_id,
                           (int64_t)command->value.size - (int64_t)row.info.size, result)) {
             return;
         }
@@ -568,7 +569,7 @@ static void apply_set_info(struct vxc_fsm *fsm, const struct vxc_command *comman
         vxc_fsm_report_corruption(fsm, VXC_DB_NODES, "a session lists a missing application node");
         return;
     }
-    if (!charge_usage(fsm, vxc_session_node_namespace(session),
+    if (!charge_usage(fsm, command, vxc_session_node_namespace(session),
                       (int64_t)command->value.size - (int64_t)row.info.size, result)) {
         return;
     }

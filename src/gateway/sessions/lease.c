@@ -363,6 +363,7 @@ static void propose_close_marker(struct vxc_gateway *g, struct vxc_lease *lease,
     } else if (vxc_buffer_append(&info, node.value.data, node.value.size) == 0 &&
                vxc_buffer_append(&info, &mark, 1) == 0) {
         command = (struct vxc_command){.op = VXC_OP_NODE_SET_INFO,
+                                       .flags = VXC_COMMAND_CLOSE_MARKER,
                                        .namespace_id = view.node_namespace,
                                        .session = lease->session,
                                        .value = vxc_buffer_slice(&info)};

@@ -175,10 +175,17 @@ static void an_application_starts_in_a_full_namespace_within_a_bounded_headroom(
     (void)exhaust_headroom(h, session);
     assert_in_range(used(h) - full, VXC_USAGE_HEADROOM_BYTES_MIN - 2 * ITEM,
                     VXC_USAGE_HEADROOM_BYTES_MIN);
-    for (char info[3 * ITEM] = "info"; strlen(info) < sizeof info - 1;) { /* close markers */
+    char info[3 * ITEM] = "info";
+
+    while (strlen(info) < sizeof info - 2) {
         info[strlen(info)] = ' ';
-        assert_int_equal(run(h, session, VXC_OP_NODE_SET_INFO, NULL, NULL, info), 0);
+        const struct vxc_command mark = {
+            .op = VXC_OP_NODE_SET_INFO, .flags = VXC_COMMAND_CLOSE_MARKER, .value = text(info)};
+
+        assert_int_equal(run_as(h, session, mark)->code, 0);
     }
+    info[strlen(info)] = ' ';
+    assert_int_equal(run(h, session, VXC_OP_NODE_SET_INFO, NULL, NULL, info), VXC_ELIMIT);
 }
 
 static void the_headroom_begins_at_data_that_exceeds_a_lowered_limit(void **state)

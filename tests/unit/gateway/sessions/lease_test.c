@@ -428,6 +428,12 @@ a_resume_waits_while_its_node_is_flagged_disconnected_and_stops_further_flags(vo
     client_close(&c);
     expect_info_after(w, MARK_MS, "i");
     pass(w, 100);
+    struct vxc_command mark;
+
+    assert_int_equal(vxc_command_decode(vxc_buffer_slice(&w->replica.proposals[0].command), &mark),
+                     0);
+    assert_int_equal(mark.flags,
+                     VXC_COMMAND_CLOSE_MARKER); /* so that it fits in a full namespace */
     greet(w, &c, PARKING);
     const uint32_t id = send_resume(&c, session);
 
