@@ -247,6 +247,9 @@ bool vxc_fsm_is_retry(struct vxc_fsm *fsm, const struct vxc_command *command);
 uint64_t vxc_fsm_quota_used(const struct vxc_fsm *fsm);
 /* Upper bound on the quota bytes that the command would add if applied now. Changes nothing. */
 uint64_t vxc_fsm_quota_growth(struct vxc_fsm *fsm, const struct vxc_command *command);
+/* Bytes of the row that stores the command's map entry, even an expired one; 0 if there is none.
+ * Does not read them. */
+size_t vxc_fsm_map_row_size(struct vxc_fsm *fsm, const struct vxc_command *command);
 /* Bytes of a stored value that the command would write again without containing them. They cost
  * as much memory and state I/O as in a put. Changes nothing. */
 uint64_t vxc_fsm_rewritten_bytes(struct vxc_fsm *fsm, const struct vxc_command *command);

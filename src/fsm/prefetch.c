@@ -283,17 +283,3 @@ bool vxc_fsm_prefetch_for_apply(struct vxc_fsm *fsm, const struct vxc_command *c
     vxc_table_remember_verified_rows(fsm->table, NULL);
     return is_complete;
 }
-
-size_t vxc_fsm_map_read_size(struct vxc_fsm *fsm, const struct vxc_command *query)
-{
-    VXC_UNINITIALIZED struct vxc_row_key key;
-    struct vxc_object *map;
-
-    if (vxc_object_find(fsm, VXC_WATCH_MAP, query->namespace_id, query->name, &map) != 0 ||
-        map == NULL) {
-        return 0;
-    }
-    vxc_object_row_key(map, &key);
-    vxc_row_key_append_user_key(&key, query->key);
-    return vxc_table_row_size(fsm->table, VXC_DB_MAPS, vxc_row_key_slice(&key));
-}

@@ -40,9 +40,6 @@ bool vxc_fsm_prefetch_entry(struct vxc_fsm *fsm, struct vxc_slice entry);
  * for one turn. */
 bool vxc_fsm_value_search_needs_more_turns(struct vxc_fsm *fsm, const struct vxc_command *query);
 
-/* The bytes that a MAP_GET or MAP_CONTAINS query would read now. Does not read them. */
-size_t vxc_fsm_map_read_size(struct vxc_fsm *fsm, const struct vxc_command *query);
-
 uint64_t vxc_fsm_disk_stall_count(const struct vxc_fsm *fsm);
 uint64_t vxc_fsm_disk_stall_us(const struct vxc_fsm *fsm);
 bool vxc_fsm_has_stalled_recently(const struct vxc_fsm *fsm);

@@ -17,6 +17,9 @@ enum {
     VXC_ELEMENT_LONG_KEY = 2, /* the body has the full key */
 };
 
+/* The bytes of a body besides the key and the value. */
+constexpr size_t VXC_ELEMENT_HEAD_SIZE_MAX = 1 + 8 + 8 + 4;
+
 struct vxc_element {
     uint64_t version;       /* log index of the last write */
     uint64_t expires_at_ms; /* 0 = never */

@@ -151,15 +151,23 @@ static void touch_entry(struct vxc_fsm *fsm, const struct vxc_command *command,
     }
 }
 
+size_t vxc_fsm_map_row_size(struct vxc_fsm *fsm, const struct vxc_command *command)
+{
+    VXC_UNINITIALIZED struct vxc_row_key key;
+    struct vxc_object *map;
+
+    if (vxc_object_find(fsm, VXC_WATCH_MAP, command->namespace_id, command->name, &map) != 0 ||
+        map == NULL) {
+        return 0;
+    }
+    vxc_object_row_key(map, &key);
+    vxc_row_key_append_user_key(&key, command->key);
+    return vxc_table_row_size(fsm->table, VXC_DB_MAPS, vxc_row_key_slice(&key));
+}
+
 uint64_t vxc_fsm_rewritten_bytes(struct vxc_fsm *fsm, const struct vxc_command *command)
 {
-    VXC_UNINITIALIZED struct vxc_element_lookup lookup;
-    struct vxc_result unused;
-
-    return command->op == VXC_OP_MAP_TOUCH &&
-                   vxc_element_find(fsm, VXC_WATCH_MAP, command, &lookup, &unused) && lookup.found
-               ? lookup.old.value.size
-               : 0;
+    return command->op == VXC_OP_MAP_TOUCH ? vxc_fsm_map_row_size(fsm, command) : 0;
 }
 
 static void remove_entry(struct vxc_fsm *fsm, const struct vxc_command *command,

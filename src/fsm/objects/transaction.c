@@ -16,6 +16,7 @@
  */
 #include "base/check.h"
 #include "base/minmax.h"
+#include "base/planted.h"
 #include "fsm/expiry/horizon.h"
 #include "fsm/objects/element.h"
 #include "fsm/objects/fencing.h"
@@ -291,12 +292,24 @@ static uint64_t quota_growth_of_operation(struct vxc_fsm *fsm, const struct vxc_
            quota_cost_if_object_is_new(fsm, object, command);
 }
 
+/* Whether the command would replace a map entry with a smaller one. This is decided without reading
+ * the entry, so that the work of an estimate depends only on the size of the command. */
+static bool shrinks_map_entry(struct vxc_fsm *fsm, const struct vxc_command *command)
+{
+    return vxc_op_stores_map_entry(command->op) &&
+           !VXC_PLANTED(quota_estimate_reads_large_values) &&
+           vxc_fsm_map_row_size(fsm, command) >
+               VXC_ELEMENT_HEAD_SIZE_MAX + command->key.size + command->value.size;
+}
+
 /* Only data and explicitly created locks count toward the quota here. */
 static uint64_t quota_growth_of_command(struct vxc_fsm *fsm, const struct vxc_command *command)
 {
     struct vxc_result before = {0};
 
-    if (!vxc_op_is_on_collection_or_counter(command->op) && !is_allowed_in_sync(command->op)) {
+    if ((!vxc_op_is_on_collection_or_counter(command->op) && !is_allowed_in_sync(command->op)) ||
+        !vxc_op_has_effect(command->op, VXC_EFFECTS_STORE | VXC_EFFECT_CREATE) ||
+        shrinks_map_entry(fsm, command)) {
         return 0;
     }
     vxc_buffer_clear(&fsm->scratch);

@@ -142,7 +142,7 @@ static void count_map_read_as_scans(struct vxc_caller *caller, const struct vxc_
 {
     uint64_t *bytes = &caller->cold.read_bytes;
 
-    *bytes += vxc_fsm_map_read_size(caller->gateway->options.fsm, query);
+    *bytes += vxc_fsm_map_row_size(caller->gateway->options.fsm, query);
     caller->scans += (uint32_t)(*bytes / VXC_BYTES_PER_STEP);
     *bytes %= VXC_BYTES_PER_STEP;
 }

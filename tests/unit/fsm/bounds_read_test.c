@@ -371,6 +371,27 @@ static void a_transaction_reads_large_values_over_several_turns(void **state)
     bulk_close(&b);
 }
 
+/* The primary makes this estimate in one turn, before it proposes the transaction. */
+static void the_quota_growth_of_a_transaction_does_not_read_large_values(void **state)
+{
+    static const uint16_t ops[] = {VXC_OP_MAP_PUT, VXC_OP_MAP_REMOVE, VXC_OP_MAP_GET};
+    struct bulk b;
+
+    (void)state;
+    open_large_map(&b, N);
+    for (unsigned i = 0; i < N; i++) {
+        bulk_list_add_command(&b, fixture_command(ops[i % 3], "map", bulk_name(&b, "", i), "v"));
+    }
+    bulk_list_add_command(&b, fixture_command(VXC_OP_MAP_PUT, "map", "last", "vvv"));
+    const struct vxc_command transaction = {
+        .op = VXC_OP_TRANSACTION, .namespace_id = b.namespace_id, .value = bulk_list(&b)};
+    const uint64_t before = vxc_fsm_work_done(b.f.fsm);
+
+    assert_int_equal(vxc_fsm_quota_growth(b.f.fsm, &transaction), 2);
+    check_work(&b, before, 0, VXC_OP_TRANSACTION);
+    bulk_close(&b);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -381,6 +402,7 @@ int main(void)
         cmocka_unit_test(the_size_of_a_map_with_a_few_large_values_does_not_read_them),
         cmocka_unit_test(a_scan_does_not_read_large_deleted_rows),
         cmocka_unit_test(a_transaction_reads_large_values_over_several_turns),
+        cmocka_unit_test(the_quota_growth_of_a_transaction_does_not_read_large_values),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
