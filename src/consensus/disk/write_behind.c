@@ -242,11 +242,9 @@ static bool reaches_commit_size_limit(const struct vxc_write_behind *write_behin
 bool vxc_write_behind_deletes_fill_commit(const struct vxc_write_behind *write_behind,
                                           uint64_t rows)
 {
-    enum { DELETED_ROW_BYTES = 128 }; /* table memory per row, with a typical key */
-
     return reaches_commit_size_limit(
         write_behind,
-        &(struct vxc_table_stats){.dirty_rows = rows, .dirty_bytes = rows * DELETED_ROW_BYTES});
+        &(struct vxc_table_stats){.dirty_rows = rows, .dirty_bytes = rows * VXC_DELETED_ROW_BYTES});
 }
 
 static bool is_commit_due_by_size(const struct vxc_write_behind *write_behind,

@@ -142,6 +142,8 @@ void vxc_write_behind_commit_if_large(struct vxc_write_behind *write_behind);
 /* Whether apply must wait, because the dirty rows fill a commit while the previous one is running.
  * False without disk space, since the entries that free space must be applied. */
 bool vxc_write_behind_blocks_apply(const struct vxc_write_behind *write_behind);
+/* Table memory of a deleted row with a typical key, until its commit. */
+constexpr uint64_t VXC_DELETED_ROW_BYTES = 128;
 /* Whether deleting this many scattered rows would fill a commit. */
 bool vxc_write_behind_deletes_fill_commit(const struct vxc_write_behind *write_behind,
                                           uint64_t rows);

@@ -29,8 +29,7 @@ enum {
     COMMANDS_PER_ROW = 8,
     CREDIT_MS = 500, /* removal budget added by writes stays valid for one to two such periods */
     RETRY_MS = 100,
-    AWAITED_ROWS_PER_ITEM = 3,   /* a registration changes its row, its owner's and its address's */
-    AWAITED_BYTES_PER_ROW = 128, /* table memory, with a typical key */
+    AWAITED_ROWS_PER_ITEM = 3, /* a registration changes its row, its owner's and its address's */
     STALL_US_MAX =
         50000, /* how long a write may wait behind expired rows that are read from disk */
 };
@@ -184,7 +183,7 @@ static uint64_t awaited_rows(const struct vxc_replica *replica)
     return is_awaited && !VXC_PLANTED(awaited_removal_is_paced) &&
                    !replica->write_behind.no_space &&
                    !vxc_write_behind_is_congested(&replica->write_behind, changes,
-                                                  changes * AWAITED_BYTES_PER_ROW)
+                                                  changes * VXC_DELETED_ROW_BYTES)
                ? batch
                : 0;
 }
