@@ -1,5 +1,6 @@
 #include "conn.h"
 
+#include "base/check.h"
 #include "base/minmax.h"
 #include "base/site.h"
 #include "base/system/socket_error.h"
@@ -294,14 +295,26 @@ struct node *conn_node(const struct vxc_conn *conn)
 
 /* ---- the node's side ---- */
 
+static void deliver_to_peer(const struct parcel *parcel)
+{
+    const struct vxc_conn *conn = parcel->conn;
+    struct vxc_frame frame;
+    uint32_t need;
+
+    for (size_t at = 0; at < parcel->size && !conn->left; at += frame.size) {
+        vxc_check(vxc_frame_decode(vxc_slice(parcel->bytes + at, parcel->size - at),
+                                   VXC_FRAME_SIZE_MAX, &frame, &need) == 0);
+        conn->peer.on_frame(conn->peer.data, &frame, parcel->progress);
+    }
+}
+
 static void on_reply(struct world *world, void *subject, uint64_t number)
 {
     struct parcel *parcel = subject;
 
     (void)world, (void)number;
     if (!parcel->conn->left && parcel->conn->client == NULL) {
-        parcel->conn->peer.on_frames(parcel->conn->peer.data,
-                                     vxc_slice(parcel->bytes, parcel->size), parcel->progress);
+        deliver_to_peer(parcel);
     } else if (!parcel->conn->left) {
         struct vxc_slice bytes = vxc_slice(parcel->bytes, parcel->size);
         struct vxc_buffer translated = {0};
@@ -348,7 +361,9 @@ static void deliver(struct vxc_conn *conn)
             sim_violation(world, "a client sent what is no frame: %s", vxc_error_name(rv));
         }
         if (conn->client == NULL) {
-            conn->peer.on_request(conn->peer.data, &frame, progress_of(conn->node));
+            if (conn->peer.on_request != NULL) {
+                conn->peer.on_request(conn->peer.data, &frame, progress_of(conn->node));
+            }
         } else if (frame.kind == VXC_KIND_SESSION_OPEN || frame.kind == VXC_KIND_SESSION_RESUME) {
             /* The C client leaves the last fields 0: withdraw_ms, locks_outlast_grace, mark_ms. */
             uint8_t *fields = conn->in.data + conn->taken + frame.size - (4 + 1 + 4);

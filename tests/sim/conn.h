@@ -19,10 +19,10 @@ struct conn_peer {
     void *data;
     bool is_in_process;
     const struct vxc_client_certificate *certificate; /* borrowed; NULL = none */
-    /* Within the node's turn, each time that the gateway is given the frame. */
+    /* Within the node's turn, each time that the gateway is given the frame. May be NULL. */
     void (*on_request)(void *data, const struct vxc_frame *frame, struct conn_progress progress);
-    /* Whole frames, with the node's progress when they left. */
-    void (*on_frames)(void *data, struct vxc_slice bytes, struct conn_progress progress);
+    /* With the node's progress when the frame left. Not after conn_leave(). */
+    void (*on_frame)(void *data, const struct vxc_frame *frame, struct conn_progress progress);
     void (*on_close)(void *data); /* not after conn_leave() */
 };
 

@@ -126,8 +126,10 @@ static bool skip_to(struct connection *connection, const struct request *r)
     return r != NULL && connection->head == r;
 }
 
-static void on_frame(struct connection *connection, const struct vxc_frame *frame, uint64_t applied)
+static void on_frame(void *data, const struct vxc_frame *frame, struct conn_progress progress)
 {
+    struct connection *connection = data;
+    const uint64_t applied = progress.begun;
     struct caller *caller = connection->caller;
     struct world *world = caller->world;
     struct request *r = request_find(world, frame->request_id);
@@ -155,18 +157,6 @@ static void on_frame(struct connection *connection, const struct vxc_frame *fram
         if ((is_redirect(&m) && caller->wants_primary) || (is_refusal(&m) && percent(world, 80))) {
             caller->leaves_ns = world->now_ns;
         }
-    }
-}
-
-static void on_frames(void *data, struct vxc_slice bytes, struct conn_progress progress)
-{
-    while (bytes.size > 0) {
-        struct vxc_frame frame;
-        uint32_t need;
-
-        vxc_check(vxc_frame_decode(bytes, VXC_FRAME_SIZE_MAX, &frame, &need) == 0);
-        on_frame(data, &frame, progress.begun);
-        bytes = vxc_slice(bytes.data + frame.size, bytes.size - frame.size);
     }
 }
 
@@ -243,7 +233,7 @@ static void open_connection(struct caller *caller, struct node *node)
         .is_in_process = transport == TRANSPORT_IN_PROCESS,
         .certificate = transport == TRANSPORT_CERTIFICATE ? &connection->certificate : NULL,
         .on_request = on_request,
-        .on_frames = on_frames,
+        .on_frame = on_frame,
         .on_close = on_close};
 
     show_certificate(caller->credential.certificate, &connection->certificate);

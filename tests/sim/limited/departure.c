@@ -24,20 +24,17 @@ struct party {
     unsigned grants, departures, removed_registrations;
 };
 
-static void on_request(void *data, const struct vxc_frame *frame, struct conn_progress progress)
-{
-    (void)data, (void)frame, (void)progress;
-}
-
 static void on_close(void *data)
 {
     sim_violation(((struct party *)data)->world, "departure: the primary closes a connection");
 }
 
-static void on_message(struct party *party, const struct vxc_frame *frame)
+static void on_frame(void *data, const struct vxc_frame *frame, struct conn_progress progress)
 {
+    struct party *party = data;
     struct vxc_message m;
 
+    (void)progress;
     vxc_check(vxc_message_decode(frame->kind, frame->payload, &m) == 0);
     if (m.kind == VXC_KIND_ERROR_REPLY || m.kind == VXC_KIND_LEADER_REDIRECT) {
         sim_violation(party->world, "departure: the primary refuses a request");
@@ -46,18 +43,6 @@ static void on_message(struct party *party, const struct vxc_frame *frame)
     party->grants += m.kind == VXC_KIND_EVENT_LOCK && m.event_lock.type == VXC_EVENT_LOCK_GRANTED;
     party->departures += m.kind == VXC_KIND_EVENT_MEMBERS;
     party->removed_registrations += m.kind == VXC_KIND_EVENT_REGISTRATIONS;
-}
-
-static void on_frames(void *data, struct vxc_slice bytes, struct conn_progress progress)
-{
-    struct vxc_frame frame;
-    uint32_t need;
-
-    (void)progress;
-    for (; bytes.size > 0; bytes = vxc_slice(bytes.data + frame.size, bytes.size - frame.size)) {
-        vxc_check(vxc_frame_decode(bytes, VXC_FRAME_SIZE_MAX, &frame, &need) == 0);
-        on_message(data, &frame);
-    }
 }
 
 static void request(struct party *party, const struct vxc_message *m)
@@ -89,8 +74,7 @@ static void complete_requests(struct party *party)
 
 static void open_party(struct party *party, struct world *world, const char *namespace_name)
 {
-    const struct conn_peer peer = {
-        .data = party, .on_request = on_request, .on_frames = on_frames, .on_close = on_close};
+    const struct conn_peer peer = {.data = party, .on_frame = on_frame, .on_close = on_close};
 
     *party = (struct party){.world = world, .conn = conn_open_raw(node_primary(world), &peer)};
     request(party, &(struct vxc_message){

@@ -14,11 +14,6 @@ static void send_message(const struct tenant *tenant, const struct vxc_message *
     vxc_buffer_free(&frame);
 }
 
-static void on_request(void *data, const struct vxc_frame *frame, struct conn_progress progress)
-{
-    (void)data, (void)frame, (void)progress;
-}
-
 static void on_close(void *data)
 {
     struct tenant *tenant = data;
@@ -27,33 +22,25 @@ static void on_close(void *data)
     tenant->in_flight = 0;
 }
 
-static void on_frames(void *data, struct vxc_slice bytes, struct conn_progress progress)
+static void on_frame(void *data, const struct vxc_frame *frame, struct conn_progress progress)
 {
     struct tenant *tenant = data;
-    struct vxc_frame frame;
-    uint32_t need;
 
     (void)progress;
-    for (; bytes.size > 0; bytes = vxc_slice(bytes.data + frame.size, bytes.size - frame.size)) {
-        vxc_check(vxc_frame_decode(bytes, VXC_FRAME_SIZE_MAX, &frame, &need) == 0);
-        if (frame.kind == VXC_KIND_ERROR_REPLY || frame.kind == VXC_KIND_LEADER_REDIRECT) {
-            conn_leave(tenant->conn);
-            on_close(tenant);
-            return;
-        }
-        if (frame.kind != VXC_KIND_HELLO_REPLY) {
-            tenant->in_flight--;
-            tenant->successes++;
-            tenant->success_ns = tenant->world->now_ns;
-            tenant->world->counts.acknowledged++;
-        }
+    if (frame->kind == VXC_KIND_ERROR_REPLY || frame->kind == VXC_KIND_LEADER_REDIRECT) {
+        conn_leave(tenant->conn);
+        on_close(tenant);
+    } else if (frame->kind != VXC_KIND_HELLO_REPLY) {
+        tenant->in_flight--;
+        tenant->successes++;
+        tenant->success_ns = tenant->world->now_ns;
+        tenant->world->counts.acknowledged++;
     }
 }
 
 static void connect_to(struct tenant *tenant, struct node *node)
 {
-    const struct conn_peer peer = {
-        .data = tenant, .on_request = on_request, .on_frames = on_frames, .on_close = on_close};
+    const struct conn_peer peer = {.data = tenant, .on_frame = on_frame, .on_close = on_close};
     const struct vxc_message hello = {
         .kind = VXC_KIND_HELLO,
         .hello = {.version_min = 1,

@@ -9,11 +9,6 @@
 
 enum { POLL_MS = 5, SWITCHOVER_MS = 2000, FAILOVER_MS = 8000 };
 
-static void on_request(void *data, const struct vxc_frame *frame, struct conn_progress progress)
-{
-    (void)data, (void)frame, (void)progress;
-}
-
 static uint64_t named_member(struct vxc_slice message)
 {
     char text[VXC_ERROR_TEXT_MAX];
@@ -24,16 +19,13 @@ static uint64_t named_member(struct vxc_slice message)
                : 0;
 }
 
-static void on_frames(void *data, struct vxc_slice bytes, struct conn_progress progress)
+static void on_frame(void *data, const struct vxc_frame *frame, struct conn_progress progress)
 {
     struct site_request *request = data;
-    struct vxc_frame frame;
     struct vxc_message m, record;
-    uint32_t need;
 
     (void)progress;
-    vxc_check(vxc_frame_decode(bytes, VXC_FRAME_SIZE_MAX, &frame, &need) == 0);
-    vxc_check(vxc_message_decode(frame.kind, frame.payload, &m) == 0);
+    vxc_check(vxc_message_decode(frame->kind, frame->payload, &m) == 0);
     request->is_done = true;
     request->code = 0;
     switch (m.kind) {
@@ -68,8 +60,7 @@ static void on_close(void *data)
 
 static void send_request(struct site_request *request, const struct vxc_message *m)
 {
-    const struct conn_peer peer = {
-        .data = request, .on_request = on_request, .on_frames = on_frames, .on_close = on_close};
+    const struct conn_peer peer = {.data = request, .on_frame = on_frame, .on_close = on_close};
     struct vxc_buffer frame = {0};
     struct vxc_slice bytes;
 
