@@ -5,6 +5,7 @@
 #include "fsm/tenants/user.h"
 #include "pipeline.h"
 #include "storage/state/row.h"
+#include "users.h"
 #include "witness.h"
 #include "world.h"
 
@@ -17,35 +18,22 @@ bool tenancy_applies(const struct world *world)
            (world->seed % 5 == 2 || world->seed % 5 == 3);
 }
 
-static void encode_list_of(struct vxc_slice item, struct vxc_buffer *list)
-{
-    vxc_check(vxc_buffer_put_u32(list, 1) == 0 && vxc_buffer_put_bytes(list, item) == 0);
-}
-
 static void create_user(struct node *primary, void *data)
 {
     const struct vxc_grant grant = {VXC_LEVEL_WRITE, vxc_slice_of_string(PIPELINE_NAMESPACE),
                                     vxc_slice_of_string(TENANCY_PREFIX)};
-    struct vxc_buffer item = {0}, grants = {0}, tokens = {0}, value = {0};
+    struct vxc_buffer value = {0};
     uint8_t hash[VXC_USER_HASH_SIZE];
 
     (void)data;
     vxc_sha256(vxc_slice_of_string(token + sizeof user_name), hash);
-    vxc_check(vxc_grant_encode(&grant, &item) == 0);
-    encode_list_of(vxc_buffer_slice(&item), &grants);
-    encode_list_of(vxc_slice(hash, sizeof hash), &tokens);
-    vxc_check(vxc_user_lists_encode(&(struct vxc_user_lists){.grants = vxc_buffer_slice(&grants),
-                                                             .tokens = vxc_buffer_slice(&tokens)},
-                                    &value) == 0);
+    users_encode(&grant, vxc_slice(hash, sizeof hash), &value);
     (void)vxc_replica_propose(primary->replica,
                               &(struct vxc_command){.op = VXC_OP_USER_SET,
                                                     .name = vxc_slice_of_string(user_name),
                                                     .a = VXC_USER_MUST_BE_NEW,
                                                     .value = vxc_buffer_slice(&value)},
                               NULL); /* busy, or no space: another time */
-    vxc_buffer_free(&item);
-    vxc_buffer_free(&grants);
-    vxc_buffer_free(&tokens);
     vxc_buffer_free(&value);
 }
 

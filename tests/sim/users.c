@@ -1,7 +1,7 @@
 #include "users.h"
 
+#include "base/check.h"
 #include "fsm/tenants/limit.h"
-#include "fsm/tenants/user.h"
 #include "witness.h"
 #include "world.h"
 
@@ -23,6 +23,29 @@ static void change_limit(struct node *primary, struct stream *s)
     (void)vxc_replica_propose(primary->replica, &c, NULL); /* busy, or no space: another time */
 }
 
+static void encode_list_of(struct vxc_slice item, struct vxc_buffer *list)
+{
+    vxc_check(vxc_buffer_put_u32(list, 1) == 0 && vxc_buffer_put_bytes(list, item) == 0);
+}
+
+void users_encode(const struct vxc_grant *grant, struct vxc_slice token_hash,
+                  struct vxc_buffer *value)
+{
+    struct vxc_buffer item = {0}, grants = {0}, tokens = {0};
+
+    vxc_check(vxc_grant_encode(grant, &item) == 0);
+    encode_list_of(vxc_buffer_slice(&item), &grants);
+    if (token_hash.size > 0) {
+        encode_list_of(token_hash, &tokens);
+    }
+    vxc_check(vxc_user_lists_encode(&(struct vxc_user_lists){.grants = vxc_buffer_slice(&grants),
+                                                             .tokens = vxc_buffer_slice(&tokens)},
+                                    value) == 0);
+    vxc_buffer_free(&item);
+    vxc_buffer_free(&grants);
+    vxc_buffer_free(&tokens);
+}
+
 /* One of a few names, each with one of a few grants, so that changes meet. */
 static void change(struct node *primary, void *data)
 {
@@ -33,14 +56,9 @@ static void change(struct node *primary, void *data)
                                     {NULL, 0}};
     struct vxc_command c = {.op = sim_chance(s, 250) ? VXC_OP_USER_REMOVE : VXC_OP_USER_SET,
                             .name = vxc_slice_of_string(names[sim_draw(s, 6)])};
-    struct vxc_buffer item = {0}, grants = {0}, value = {0};
+    struct vxc_buffer value = {0};
 
-    if (vxc_grant_encode(&grant, &item) != 0 || vxc_buffer_put_u32(&grants, 1) != 0 ||
-        vxc_buffer_put_bytes(&grants, vxc_buffer_slice(&item)) != 0 ||
-        vxc_user_lists_encode(&(struct vxc_user_lists){.grants = vxc_buffer_slice(&grants)},
-                              &value) != 0) {
-        sim_broken("out of memory");
-    }
+    users_encode(&grant, vxc_slice(NULL, 0), &value);
     if (c.op == VXC_OP_USER_SET) {
         c.a = flags[sim_draw(s, 3)];
         c.value = vxc_buffer_slice(&value);
@@ -50,8 +68,6 @@ static void change(struct node *primary, void *data)
     if (sim_chance(s, 500) && primary->paused_until_ns <= primary->world->now_ns) {
         change_limit(primary, s);
     }
-    vxc_buffer_free(&item);
-    vxc_buffer_free(&grants);
     vxc_buffer_free(&value);
 }
 
