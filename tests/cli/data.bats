@@ -35,6 +35,8 @@ load helper
     exits 2 vxc map touch touched k
     says '--ttl is required'
     exits 2 vxc map touch touched k --ttl soon
+    exits 2 vxc map touch touched k --ttl 0s
+    says 'or none to remove the TTL'
     exits 0 vxc map touch touched k --ttl none
     exits 0 vxc map export touched
     prints '{"key":"k","value":"v"}'

@@ -68,9 +68,14 @@
             return vxc_cli_fail(cli, VXC_EXIT_USAGE,
                                 "--ttl is required: give the new TTL, or none to remove it");
         }
-        if (strcmp(cli->value[VXC_OPTION_TTL], "none") == 0) {
-            return 0;
-        }
+        const char *ttl = cli->value[VXC_OPTION_TTL];
+
+        return strcmp(ttl, "none") == 0 || vxc_text_duration(ttl, &request->ttl_ms) == VXC_OK
+                   ? 0
+                   : vxc_cli_fail(
+                         cli, VXC_EXIT_USAGE,
+                         "--ttl \"%s\": expected a duration such as 30m, or none to remove the TTL",
+                         ttl);
     }
     return vxc_cli_parse_duration(cli, VXC_OPTION_TTL, 0, &request->ttl_ms);
 }
