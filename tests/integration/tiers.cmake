@@ -14,7 +14,7 @@ function(vxc_script PATH)
 endfunction()
 
 vxc_add_test(build.checker FIXTURE LOCK go COMMAND tests/porcupine/test)
-set(scenarios REQUIRES build.checker COST 90 SOAK CLUSTER_SECONDS=6 CLUSTER_RATE=0)
+set(scenarios REQUIRES build.checker COST 90 SOAK_SLOTS 2 SOAK CLUSTER_SECONDS=6 CLUSTER_RATE=0)
 
 set(tier default)
 vxc_script(cluster/failover SOAK FAILOVER_KILLS=8)

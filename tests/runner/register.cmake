@@ -19,12 +19,13 @@
 #   IN_MEMORY         TMPDIR is on tmpfs if possible; the asan, soak and search variants always use the disk
 #   SANITIZE preset…  adds the variant <preset>.NAME to the full tier
 #   SOAK name=value…  adds soak.NAME with these variables, if there are any, and search.NAME, which has random seeds
+#   SOAK_SLOTS count  the least SLOTS of those two
 #   UNSEEDED          omits search.NAME
 #
 # A test's labels are "tier:<tier>", its name and each prefix of the name that ends before a dot.
 function(vxc_add_test NAME)
     cmake_parse_arguments(T "SERIAL;FIXTURE;SINGLE_CASE;IN_MEMORY;COMPUTES;UNSEEDED"
-        "TIER;PRESET;TIMEOUT;COST;SLOTS" "COMMAND;LOCK;REQUIRES;ENV;SANITIZE;SOAK"
+        "TIER;PRESET;TIMEOUT;COST;SLOTS;SOAK_SLOTS" "COMMAND;LOCK;REQUIRES;ENV;SANITIZE;SOAK"
         TIER default TIMEOUT 900 COST 1 SLOTS 1 ${ARGN})
     if(T_UNPARSED_ARGUMENTS)
         message(FATAL_ERROR "test ${NAME}: unknown arguments: ${T_UNPARSED_ARGUMENTS}")
@@ -43,6 +44,9 @@ function(vxc_add_test NAME)
     endforeach()
     list(APPEND T_ENV ${T_SOAK})
     set(T_TIMEOUT 3600)
+    if(T_SOAK_SLOTS GREATER T_SLOTS)
+        set(T_SLOTS ${T_SOAK_SLOTS})
+    endif()
     if(T_SOAK)
         vxc_register_test(soak.${NAME} soak "${T_PRESET}")
     endif()
