@@ -9,6 +9,7 @@ import io.bop.vxc.vertx.data.FencedLock;
 import io.bop.vxc.vertx.data.LockTimeoutException;
 import io.bop.vxc.vertx.impl.Owner;
 import io.vertx.core.Context;
+import io.vertx.core.ThreadingModel;
 import io.vertx.core.shareddata.Lock;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
@@ -58,6 +59,7 @@ final class Locks {
         private final CompletableFuture<Void> canceled = new CompletableFuture<>();
         private final CompletableFuture<Void> revoked = new CompletableFuture<>();
         private Runnable disown = () -> { };
+        private volatile boolean hasEnded; // the holder has released the lock or learned of its loss
 
         Request(String name, Context context) {
             this.name = name;
@@ -103,13 +105,14 @@ final class Locks {
         private Lock hold(HeldLock held) {
             HolderSessions.Binding binding = node.holders.new Binding(held, caller, context);
             FencedLock lock = new FencedLock(node, held, context, Locks.this::release, () -> {
+                hasEnded = true;
                 binding.end();
                 disown.run();
             });
             Stages.then(canceled, lock::release);
             Stages.then(revoked, () -> {
                 binding.revoke();
-                lock.revoke("the cluster manager has stopped the verticle that held it", () -> owner.canceled(name));
+                lock.revoke("the verticle that held it has stopped", () -> owner.canceled(name));
             });
             return lock;
         }
@@ -125,7 +128,18 @@ final class Locks {
 
         private void complete(Lock lock, Throwable failure) {
             Stages.complete(result, lock, failure);
-            Contexts.run(ownerContext, () -> received.complete(null)); // Vert.x resumes a waiter first
+            // Vert.x resumes a waiter before it runs other tasks. A caller on another context may not be waiting yet:
+            // once it has suspended, its listeners are queued on this one.
+            Contexts.run(ownerContext, ownerContext == context ? this::confirm
+                    : () -> Contexts.run(context, () -> Contexts.run(ownerContext, this::confirm)));
+        }
+
+        /** If the undeployment could not wait for this, Vert.x may have dropped a virtual thread's continuation. */
+        private void confirm() {
+            if (!received.complete(null) && !hasEnded
+                    && ownerContext.threadingModel() == ThreadingModel.VIRTUAL_THREAD) {
+                revoked.complete(null);
+            }
         }
 
         /** Vert.x interrupts the verticle's code after this stage, so nobody may be left to release a later grant. */

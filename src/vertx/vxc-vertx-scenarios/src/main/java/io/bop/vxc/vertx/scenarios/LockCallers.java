@@ -21,6 +21,7 @@ import io.bop.vxc.vertx.scenarios.Caller.Home;
 import io.bop.vxc.vertx.scenarios.Caller.Kind;
 import io.vertx.core.Future;
 import io.vertx.core.ThreadingModel;
+import io.vertx.core.Vertx;
 import io.vertx.core.shareddata.AsyncMap;
 import io.vertx.core.shareddata.Counter;
 import java.util.List;
@@ -235,6 +236,29 @@ public abstract class LockCallers extends Scenario {
             check(Caller::undeploy);
             awaitHoldersAndWaiters(0);
         }
+    }
+
+    /** The listeners of a completed future run later, on a context of the node. */
+    @Test
+    void aGrantIsReleasedIfItsWaiterBeginsToWaitTooLate() {
+        start(kind -> kind == Kind.FOREIGN_VIRTUAL_THREAD);
+        check(caller -> {
+            CompletableFuture<Void> occupied = new CompletableFuture<>();
+            CompletableFuture<Void> undeployed = new CompletableFuture<>();
+            closing(() -> undeployed.complete(null));
+            caller.execute(() -> {
+                Future<FencedLock> grant = lock(caller).onSuccess(lock -> Vertx.currentContext().runOnContext(none -> {
+                    occupied.complete(null);
+                    undeployed.join();
+                }));
+                occupied.join();
+                Future.await(grant.map(lock -> lock)).release();
+            });
+            caller.call(() -> "it has suspended");
+            caller.undeploy();
+            undeployed.complete(null);
+        });
+        awaitHoldersAndWaiters(0);
     }
 
     private void lockInALoop(Caller caller, Runnable section) {
