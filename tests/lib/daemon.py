@@ -248,13 +248,12 @@ def map_put(map_name, key, value, request_id):
     return struct.pack("<I", zlib.crc32(rest)) + rest
 
 
-def pump(connection, frames, window=4000, limit=100):
+def pump(connection, frames, window=4000):
     """Sends frames while reading the replies; yields (kind, flags, request_id, payload) of each frame
     that comes, until every request has been answered once (MORE or not). Events come too.
     Fragments are reassembled."""
     frames, sock = iter(frames), connection.socket
     out, inbox, asked, answered, more = b"", connection.buffer, 0, 0, True
-    end = time.monotonic() + limit
     sock.setblocking(False)
     try:
         while more or out or answered < asked:
@@ -270,10 +269,9 @@ def pump(connection, frames, window=4000, limit=100):
                 out += b"".join(batch)
             if not out and answered == asked:
                 break  # there were no frames
-            wait = max(0, end - time.monotonic())
-            readable, writable, _ = select.select([sock], [sock] if out else [], [], wait)
+            readable, writable, _ = select.select([sock], [sock] if out else [], [], HANG_SECONDS)
             if not readable and not writable:
-                raise TimeoutError("%d of %d answered in %d s" % (answered, asked, limit))
+                raise TimeoutError("%d of %d answered, then none for %d s" % (answered, asked, HANG_SECONDS))
             if writable:
                 out = out[sock.send(out):]
             if readable:

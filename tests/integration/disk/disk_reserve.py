@@ -109,7 +109,7 @@ def send(node, name, rows):
     with contextlib.closing(node.connect()) as connection:
         frames = (request(name, i + 1, **fields) for i, fields in enumerate(rows))
         return [wire.parse(kind, body) if kind == ERROR_REPLY else None
-                for kind, _, _, body in pump(connection, frames, limit=BULK_SECONDS)]
+                for kind, _, _, body in pump(connection, frames)]
 
 
 def put_batch(node, size, ttl_ms=0):

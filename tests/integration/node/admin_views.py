@@ -93,7 +93,7 @@ def write(connection, name, /, **fields):
 
 
 def write_all(connection, frames):
-    kinds = collections.Counter(kind for kind, *_ in pump(connection, frames, limit=600))
+    kinds = collections.Counter(kind for kind, *_ in pump(connection, frames))
     assert wire.KINDS["error_reply"] not in kinds, kinds
 
 

@@ -8,7 +8,7 @@ import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "..", "lib"))
 import wire  # noqa: E402
-from daemon import HANG_SECONDS, Node, announce_seed, check, finish, pump, request  # noqa: E402
+from daemon import Node, announce_seed, check, finish, pump, request  # noqa: E402
 
 rng = random.Random(announce_seed())
 rounds = int(os.environ.get("EVERY_KIND_ROUNDS", "300"))
@@ -101,7 +101,7 @@ def make(connection, count):
 def talk(connection, count):
     """Sends requests and reads their answers; how many there were."""
     answered = 0
-    for kind, flags, request_id, body in pump(connection, make(connection, count), window=500, limit=HANG_SECONDS):
+    for kind, flags, request_id, body in pump(connection, make(connection, count), window=500):
         message = wire.parse(kind, body)
         if flags & wire.EVENT:
             continue
