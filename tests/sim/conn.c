@@ -295,15 +295,25 @@ struct node *conn_node(const struct vxc_conn *conn)
 
 /* ---- the node's side ---- */
 
+bool conn_take_frame(struct vxc_slice *frames, struct vxc_frame *frame)
+{
+    uint32_t need;
+
+    if (frames->size == 0) {
+        return false;
+    }
+    vxc_check(vxc_frame_decode(*frames, VXC_FRAME_SIZE_MAX, frame, &need) == 0);
+    *frames = vxc_slice(frames->data + frame->size, frames->size - frame->size);
+    return true;
+}
+
 static void deliver_to_peer(const struct parcel *parcel)
 {
     const struct vxc_conn *conn = parcel->conn;
+    struct vxc_slice frames = vxc_slice(parcel->bytes, parcel->size);
     struct vxc_frame frame;
-    uint32_t need;
 
-    for (size_t at = 0; at < parcel->size && !conn->left; at += frame.size) {
-        vxc_check(vxc_frame_decode(vxc_slice(parcel->bytes + at, parcel->size - at),
-                                   VXC_FRAME_SIZE_MAX, &frame, &need) == 0);
+    while (!conn->left && conn_take_frame(&frames, &frame)) {
         conn->peer.on_frame(conn->peer.data, &frame, parcel->progress);
     }
 }

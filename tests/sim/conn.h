@@ -44,6 +44,9 @@ struct node *conn_node(const struct vxc_conn *conn);
 struct client *conn_client(const struct vxc_conn *conn);
 const struct vxc_client_certificate *conn_certificate(const struct vxc_conn *conn); /* or NULL */
 
+/* Removes the first of a node's `frames`, which are always whole. False if none is left. */
+bool conn_take_frame(struct vxc_slice *frames, struct vxc_frame *frame);
+
 /* ---- within the node's turn ---- */
 
 void conns_deliver(struct node *node); /* frames that have arrived */

@@ -1,7 +1,7 @@
 #include "deltas.h"
 
 #include "base/check.h"
-#include "base/limits.h"
+#include "conn.h"
 #include "wire/message.h"
 #include "world.h"
 
@@ -47,12 +47,10 @@ static void translate_registrations(const struct vxc_msg_event_registrations_del
 
 void deltas_translate(struct world *world, struct vxc_slice frames, struct vxc_buffer *out)
 {
-    while (frames.size > 0) {
-        struct vxc_frame frame;
-        struct vxc_message m;
-        uint32_t need;
+    struct vxc_frame frame;
+    struct vxc_message m;
 
-        vxc_check(vxc_frame_decode(frames, VXC_FRAME_SIZE_MAX, &frame, &need) == 0);
+    while (conn_take_frame(&frames, &frame)) {
         if (frame.kind == VXC_KIND_EVENT_MEMBERS_DELTA) {
             vxc_check(vxc_message_decode(frame.kind, frame.payload, &m) == 0);
             translate_members(&m.event_members_delta, out);
@@ -62,8 +60,7 @@ void deltas_translate(struct world *world, struct vxc_slice frames, struct vxc_b
             translate_registrations(&m.event_registrations_delta, out);
             world->counts.deltas++;
         } else {
-            vxc_check(vxc_buffer_append(out, frames.data, frame.size) == 0);
+            vxc_check(vxc_buffer_append(out, frames.data - frame.size, frame.size) == 0);
         }
-        frames = vxc_slice(frames.data + frame.size, frames.size - frame.size);
     }
 }

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/minmax.h"
+#include "conn.h"
 #include "consensus/policy/admission.h"
 #include "ordering.h"
 #include "tenancy.h"
@@ -379,17 +380,14 @@ static void count_refusal(struct sim_counts *counts, const struct vxc_msg_error_
 
 void pipeline_on_frames(struct pipeline *p, struct vxc_slice frames)
 {
-    while (frames.size > 0) {
-        struct vxc_frame frame;
-        struct vxc_message m;
-        uint32_t need;
+    struct vxc_frame frame;
+    struct vxc_message m;
 
-        vxc_check(vxc_frame_decode(frames, VXC_FRAME_SIZE_MAX, &frame, &need) == 0);
+    while (conn_take_frame(&frames, &frame)) {
         if (frame.kind == VXC_KIND_ERROR_REPLY) {
             vxc_check(vxc_message_decode(frame.kind, frame.payload, &m) == 0);
             count_refusal(&p->client.world->counts, &m.error_reply);
         }
-        frames = vxc_slice(frames.data + frame.size, frames.size - frame.size);
     }
 }
 
