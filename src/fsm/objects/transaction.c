@@ -260,6 +260,11 @@ static uint64_t quota_cost_if_object_is_new(struct vxc_fsm *fsm, enum vxc_watch_
     return vxc_object_cost(command->name);
 }
 
+static bool may_use_quota(uint16_t op)
+{
+    return vxc_op_has_effect(op, VXC_EFFECTS_STORE | VXC_EFFECT_CREATE);
+}
+
 /* Upper bound on the quota bytes that an operation adds. Removals are not subtracted, so the sum
  * also bounds every intermediate state. */
 static uint64_t quota_growth_of_operation(struct vxc_fsm *fsm, const struct vxc_command *command,
@@ -267,7 +272,7 @@ static uint64_t quota_growth_of_operation(struct vxc_fsm *fsm, const struct vxc_
 {
     const uint8_t object = vxc_op_info(command->op)->object;
 
-    if (!vxc_op_has_effect(command->op, VXC_EFFECTS_STORE | VXC_EFFECT_CREATE)) {
+    if (!may_use_quota(command->op)) {
         return 0;
     }
     if (vxc_op_stores_map_entry(command->op)) {
@@ -308,8 +313,7 @@ static uint64_t quota_growth_of_command(struct vxc_fsm *fsm, const struct vxc_co
     struct vxc_result before = {0};
 
     if ((!vxc_op_is_on_collection_or_counter(command->op) && !is_allowed_in_sync(command->op)) ||
-        !vxc_op_has_effect(command->op, VXC_EFFECTS_STORE | VXC_EFFECT_CREATE) ||
-        shrinks_map_entry(fsm, command)) {
+        !may_use_quota(command->op) || shrinks_map_entry(fsm, command)) {
         return 0;
     }
     vxc_buffer_clear(&fsm->scratch);
