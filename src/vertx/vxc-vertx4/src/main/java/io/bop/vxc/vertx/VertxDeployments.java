@@ -11,6 +11,7 @@ import io.vertx.core.Verticle;
 import io.vertx.core.impl.ContextInternal;
 import io.vertx.core.impl.VertxInternal;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
@@ -51,6 +52,11 @@ class VertxDeployments implements Deployments {
     @Override
     public Context unwrap(Context context) {
         return ((ContextInternal) context).unwrap();
+    }
+
+    @Override
+    public Map<Object, Object> dataOf(Context context) {
+        return ((ContextInternal) context).contextData();
     }
 
     @Override

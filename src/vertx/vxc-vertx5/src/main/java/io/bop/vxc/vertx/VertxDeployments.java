@@ -14,6 +14,7 @@ import io.vertx.core.internal.VertxInternal;
 import io.vertx.core.internal.deployment.DeploymentContext;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.function.Consumer;
@@ -54,6 +55,11 @@ class VertxDeployments implements Deployments {
     @Override
     public Context unwrap(Context context) {
         return ((ContextInternal) context).unwrap();
+    }
+
+    @Override
+    public Map<Object, Object> dataOf(Context context) {
+        return ((ContextInternal) context).contextData();
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.bop.vxc.vertx.impl;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.function.Supplier;
@@ -23,6 +24,9 @@ public interface Deployments {
 
     /** Returns the context of which this one is a duplicate, such as that of a request, or otherwise itself. */
     Context unwrap(Context context);
+
+    /** Returns the thread-safe map behind {@code Context.get} and {@code Context.put}, which throw on Quarkus 3. */
+    Map<Object, Object> dataOf(Context context);
 
     /** Calls {@code release} after the verticle's {@code stop} or failed start; see {@code ClusterNode.onUndeploy}. */
     Runnable onUndeploy(Context context, Supplier<CompletionStage<?>> release);

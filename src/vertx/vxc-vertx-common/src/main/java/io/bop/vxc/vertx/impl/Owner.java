@@ -75,7 +75,7 @@ public final class Owner {
     private void detach() {
         drain(hooks).forEach(Runnable::run);
         if (!isUndeployed()) {
-            context.remove(owners);
+            owners.deployments.dataOf(context).remove(owners);
         }
     }
 

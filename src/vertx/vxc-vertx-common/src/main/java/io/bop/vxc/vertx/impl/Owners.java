@@ -57,17 +57,17 @@ public final class Owners {
 
     /** Returns {@code null} if the context is {@code null} or serves no verticle of any Vert.x instance. */
     public Owner of(Context context) {
-        Owner owner = context == null ? null : context.get(this);
+        Owner owner = context == null ? null : (Owner) deployments.dataOf(context).get(this);
         if (owner != null || context == null || context.deploymentID() == null) {
             return owner;
         }
         Owner created = new Owner(this, deployments.unwrap(context));
         synchronized (this) {
-            owner = context.get(this);
+            owner = (Owner) deployments.dataOf(context).get(this);
             if (owner != null) {
                 return owner;
             }
-            context.put(this, created);
+            deployments.dataOf(context).put(this, created);
         }
         created.attach(); // it takes the monitor of the deployment
         return created;
@@ -87,7 +87,7 @@ public final class Owners {
     public void continuesOn(Context context) {
         Owner owner = context.deploymentID() == null ? of(Vertx.currentContext()) : null;
         if (owner != null) {
-            context.put(this, owner);
+            deployments.dataOf(context).put(this, owner);
         }
     }
 

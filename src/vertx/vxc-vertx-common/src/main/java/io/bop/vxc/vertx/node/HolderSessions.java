@@ -62,8 +62,12 @@ final class HolderSessions {
         return context != null ? context : Thread.currentThread();
     }
 
+    private Map<Object, Object> dataOf(Object context) {
+        return node.deployments.dataOf((Context) context);
+    }
+
     private Holder holderOf(Object caller) {
-        return caller instanceof Context ? ((Context) caller).get(key) : threads.get(caller);
+        return caller instanceof Context ? (Holder) dataOf(caller).get(key) : threads.get(caller);
     }
 
     /** @param holder {@code null} to remove it */
@@ -71,9 +75,9 @@ final class HolderSessions {
         if (caller instanceof Thread) {
             threads.compute((Thread) caller, (same, old) -> holder);
         } else if (holder != null) {
-            ((Context) caller).put(key, holder);
+            dataOf(caller).put(key, holder);
         } else {
-            ((Context) caller).remove(key);
+            dataOf(caller).remove(key);
         }
     }
 
@@ -173,10 +177,10 @@ final class HolderSessions {
         }
         Long session = owner.singletonSession();
         if (session == null && !owner.isSettled()) {
-            session = context.get(this);
+            session = (Long) dataOf(context).get(this);
             if (session == null && latest == node.session.id()) {
                 session = latest;
-                context.put(this, session);
+                dataOf(context).put(this, session);
             }
         }
         return session != null && leaderships.containsKey(session) ? session : 0;
