@@ -54,8 +54,9 @@ public final class Bundle {
     /** Runs the task with the jar on the thread's context class path, where the jar remains readable afterward. */
     public <T> T onClassPath(Supplier<T> task) {
         ClassLoader before = Thread.currentThread().getContextClassLoader();
-        try (URLClassLoader loader = new URLClassLoader(new URL[] {jar.toUri().toURL()}, before)) {
-            Thread.currentThread().setContextClassLoader(loader);
+        try {
+            // The loader stays open, because threads that the task starts inherit it.
+            Thread.currentThread().setContextClassLoader(new URLClassLoader(new URL[] {jar.toUri().toURL()}, before));
             return task.get();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
